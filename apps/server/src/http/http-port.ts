@@ -12,8 +12,8 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { HostPort } from "@dt/cluster";
-import { memoryBudget, type ServerTls } from "@dt/rpc";
-import { RepeatLog } from "@dt/rpc/internal";
+import type { ServerTls } from "@dt/rpc";
+import { RepeatLog, Reservation } from "@dt/rpc/internal";
 import type { Logger } from "pino";
 import { metric } from "../metrics/definitions.ts";
 import type { Family } from "../metrics/family.ts";
@@ -222,7 +222,8 @@ export class HttpPort {
   async #awaitTurn(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
     const { socket } = request;
     const count = (this.#pipelined.get(socket) ?? 0) + 1;
-    if (count > MAX_PIPELINED || !memoryBudget.tryReserve("requests", PIPELINED_BYTES)) {
+    using memory = new Reservation("requests");
+    if (count > MAX_PIPELINED || !memory.tryGrow(PIPELINED_BYTES)) {
       socket.destroy();
       return false;
     }
@@ -233,7 +234,6 @@ export class HttpPort {
     });
     await nextTurn();
     this.#pipelined.set(socket, (this.#pipelined.get(socket) ?? 1) - 1);
-    memoryBudget.release("requests", PIPELINED_BYTES);
     return !socket.destroyed;
   }
 

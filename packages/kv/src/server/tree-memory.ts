@@ -1,6 +1,7 @@
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { memoryBudget } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { checker } from "../errors.ts";
 import { hasDefaultLimits } from "../store/history/history-limits.ts";
 import type { Tree } from "../store/tree.ts";
@@ -50,7 +51,7 @@ export class TreeMemory {
   readonly #byTree = new WeakMap<Tree, Account>();
   readonly #collected = new FinalizationRegistry<Account>((account) => this.#close(account));
   /** The part of the histories that is charged to the memory budget. */
-  #chargedBytes = 0;
+  readonly #charged = new Reservation("history");
   /** The most that the proposed, unapplied writes can add. @internal */
   proposedBytes = 0;
   /** @internal */
@@ -164,13 +165,7 @@ export class TreeMemory {
     account.historyBytes = sizes.historyBytes;
     account.keptBytes = sizes.keptBytes;
     account.heldBytes = sizes.heldBytes;
-    const more = Math.min(total.heldBytes, memoryBudget.historyLimitBytes) - this.#chargedBytes;
-    this.#chargedBytes += more;
-    if (more > 0) {
-      memoryBudget.charge("history", more);
-    } else if (more < 0) {
-      memoryBudget.release("history", -more);
-    }
+    this.#charged.resize(Math.min(total.heldBytes, memoryBudget.historyLimitBytes));
   }
 
   /** Trims the largest histories with default limits to a common size, and leaves smaller ones whole. */

@@ -5,7 +5,8 @@ import {
   type RaftError,
   type ReadWaiter,
 } from "@dt/raft";
-import { memoryBudget, type CommandTable, type IncomingRequest } from "@dt/rpc";
+import type { CommandTable, IncomingRequest } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { MqCommand } from "../command/numbers.ts";
 import { rejectRequest } from "../rejection.ts";
 import { overBudget } from "../server/resources.ts";
@@ -610,17 +611,18 @@ export class Coordinator {
     // A proposal queued during a leadership transfer could otherwise undo a change that another
     // leader has acknowledged.
     const onlyInTerm = this.#term ?? undefined;
-    if (REBALANCING.has(change.kind) && !memoryBudget.tryReserve("requests", payload.length)) {
-      proposal.fail(overBudget());
-      return;
-    }
     if (!REBALANCING.has(change.kind)) {
       this.#group.propose(GROUP_CHANGE, payload, 0, payload.length, { ...proposal, onlyInTerm });
       return;
     }
+    const memory = new Reservation("requests");
+    if (!memory.tryGrow(payload.length)) {
+      proposal.fail(overBudget());
+      return;
+    }
     const end = (): void => {
       this.#rebalances--;
-      memoryBudget.release("requests", payload.length);
+      memory.close();
       queueMicrotask(() => this.#proposeQueued());
     };
     const succeed = (outcome: GroupOutcome, index: number): void => {

@@ -3,6 +3,7 @@ import { ignore } from "@dt/codec/internal";
 import { KvError, Releases, type KvClient } from "@dt/kv";
 import { overridersOf } from "@dt/kv/internal";
 import { memoryBudget } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { propertyOf } from "../../documents/spring-order.ts";
 import { HttpError } from "../http-error.ts";
 import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
@@ -37,7 +38,7 @@ export class ReleaseCache {
   readonly #loading = new Map<string, Promise<Entry>>();
   /** Releases are loaded one at a time, which bounds the memory for decoding them. */
   #queue: Promise<unknown> = Promise.resolve();
-  #bytes = 0;
+  readonly #memory = new Reservation("responses");
   #maxBytes = MAX_BYTES;
 
   async get(
@@ -76,11 +77,9 @@ export class ReleaseCache {
   }
 
   #add(key: string, entry: Entry): Entry {
-    const bytes = sizeOf(key, entry);
-    if (memoryBudget.tryReserve("responses", bytes)) {
+    if (this.#memory.tryGrow(sizeOf(key, entry))) {
       memoryBudget.addHolder(this);
       this.#entries.set(key, entry);
-      this.#bytes += bytes;
       this.#shrink(this.#maxBytes);
     }
     return entry;
@@ -88,12 +87,11 @@ export class ReleaseCache {
 
   #shrink(maxBytes: number): void {
     for (const [key, entry] of this.#entries) {
-      if (this.#bytes <= maxBytes) {
+      if (this.#memory.bytes <= maxBytes) {
         return;
       }
       this.#entries.delete(key);
-      this.#bytes -= sizeOf(key, entry);
-      memoryBudget.release("responses", sizeOf(key, entry));
+      this.#memory.resize(this.#memory.bytes - sizeOf(key, entry));
     }
     memoryBudget.removeHolder(this);
   }

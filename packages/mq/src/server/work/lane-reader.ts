@@ -1,4 +1,4 @@
-import { memoryBudget } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { BatchFinder, KEPT_MS, type OpenBatch } from "./open-batch.ts";
 
@@ -19,7 +19,7 @@ export class LaneReader {
   readonly #finder: BatchFinder;
   /** By offset divided by `BLOCK_MESSAGES`, oldest first. */
   readonly #blocks = new Map<number, OpenBatch[]>();
-  #bytes = 0;
+  readonly #memory = new Reservation("responses");
   #timer: NodeJS.Timeout | null = null;
 
   constructor(reader: PartitionReader) {
@@ -53,22 +53,20 @@ export class LaneReader {
   }
 
   #add(number: number, copy: OpenBatch): void {
-    for (const oldest of this.#bytes < MAX_BYTES ? [] : this.#blocks.keys()) {
-      this.#drop(oldest);
-      if (this.#bytes < MAX_BYTES) {
+    for (const oldest of this.#blocks.keys()) {
+      if (this.#memory.bytes < MAX_BYTES) {
         break;
       }
+      this.#drop(oldest);
     }
     this.#blocks.set(number, [...(this.#blocks.get(number) ?? []), copy]);
-    this.#bytes += copy.cost + OVERHEAD_BYTES;
-    memoryBudget.charge("responses", copy.cost + OVERHEAD_BYTES);
+    this.#memory.resize(this.#memory.bytes + copy.cost + OVERHEAD_BYTES);
     this.#timer ??= setTimeout(this.#clear, KEPT_MS).unref();
   }
 
   #drop(number: number): void {
     for (const copy of this.#blocks.get(number) ?? []) {
-      this.#bytes -= copy.cost + OVERHEAD_BYTES;
-      memoryBudget.release("responses", copy.cost + OVERHEAD_BYTES);
+      this.#memory.resize(this.#memory.bytes - copy.cost - OVERHEAD_BYTES);
       copy.release();
     }
     this.#blocks.delete(number);

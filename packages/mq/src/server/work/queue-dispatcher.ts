@@ -1,5 +1,6 @@
 import { failRequest, RaftError } from "@dt/raft";
-import { memoryBudget, type IncomingRequest } from "@dt/rpc";
+import type { IncomingRequest } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { EntryKind, HISTORY_LEVEL } from "../../command/numbers.ts";
 import { encodeOffset } from "../../command/offset.ts";
 import {
@@ -76,7 +77,7 @@ export class QueueDispatcher {
   #trims = 0;
   #version = 0;
   /** The size of the responses that wait for their log entry. It counts against the memory budget. */
-  #heldBytes = 0;
+  readonly #memory = new Reservation("responses");
 
   constructor(
     name: string,
@@ -147,8 +148,7 @@ export class QueueDispatcher {
         this.#order.reset();
         calls.forEach(({ request }) => fail(request, error));
       }
-      memoryBudget.release("responses", this.#heldBytes);
-      this.#heldBytes = 0;
+      this.#memory.resize(0);
     } while (this.#calls.length > 0);
     this.#isBusy = false;
     this.#watch();
@@ -225,7 +225,7 @@ export class QueueDispatcher {
       if (call.message.kind === "change" && call.message.needsIndex) {
         plan.configure({ isIndexed: true });
       }
-      if (plan.isFull || plan.needsLanes || this.#heldBytes >= MAX_HELD_BYTES) {
+      if (plan.isFull || plan.needsLanes || this.#memory.bytes >= MAX_HELD_BYTES) {
         this.#calls = calls.splice(at).concat(this.#calls);
         break;
       }
@@ -294,8 +294,7 @@ export class QueueDispatcher {
     const lanes = plan.lanes as JobLanes;
     const given = await this.#delivery.give(plan, lanes, take, request.connection);
     const bytes = given.batches.reduce((sum, { length }) => sum + length, 0);
-    memoryBudget.charge("responses", bytes);
-    this.#heldBytes += bytes;
+    this.#memory.resize(this.#memory.bytes + bytes);
     const hasMore = plan.nextOffset < this.#state.nextOffset || (lanes.isIndexed && lanes.hasNext);
     if (given.jobs.length === 0 && plan.openCount >= MAX_OPEN && hasMore) {
       return () => rejectRequest(request, "DT_MQ_JOBS_FULL");
