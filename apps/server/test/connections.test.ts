@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { freePorts } from "@dt/raft/testing";
 import { until } from "@dt/test-kit";
+import { blob, openFrames, request, text, type Frames } from "@dt/test-kit/kafka-frames";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { selfSignedCertificate } from "./certificate.ts";
-import { blob, openFrames, request, text, type Frames } from "./kafka-frames.ts";
 import { ask, scratch, startNodes } from "./monitored-nodes.ts";
 import { startSecured } from "./secured-node.ts";
 

@@ -8,11 +8,11 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, RpcClient, scramCredentials, type RpcError } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer, type RunningServer } from "../src/start-server.ts";
-import { int32, openFrames, request, text } from "./kafka-frames.ts";
 import { ask, scratch, startNodes } from "./monitored-nodes.ts";
 
 const host = "127.0.0.1";

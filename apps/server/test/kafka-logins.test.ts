@@ -2,10 +2,10 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { ConsumerGroups } from "@dt/mq";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { int16, int32, openFrames, request, text, type Frames } from "@dt/test-kit/kafka-frames";
 import { Producer, SASLMechanisms, stringSerializers } from "@platformatic/kafka";
 import { Kafka, logLevel, type SASLOptions } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { int16, int32, openFrames, request, text, type Frames } from "./kafka-frames.ts";
 import type { AtEnd } from "./monitored-nodes.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
 

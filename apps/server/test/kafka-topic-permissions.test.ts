@@ -2,9 +2,9 @@ import { KvClient } from "@dt/kv";
 import { ClusterAcl } from "@dt/cluster";
 import { MqClient, MqCommand } from "@dt/mq";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import kafkajs, { type Admin } from "kafkajs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { int32, openFrames, request, text } from "./kafka-frames.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
 
 const { Kafka, ConfigResourceTypes, logLevel } = kafkajs;

@@ -3,8 +3,8 @@ import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { blob, int16, int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { blob, int16, int32, openFrames, request, text } from "./kafka-frames.ts";
 import { ask, startNodes } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });

@@ -2,14 +2,20 @@ import { once } from "node:events";
 import { connect as connectHttp2, type ClientHttp2Stream } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { memoryBudget } from "@dt/rpc";
+import { Reservation } from "@dt/rpc/internal";
 import { until } from "@dt/test-kit";
+import { budgetKit } from "@dt/test-kit/budget";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { toFrame } from "../src/port/grpc-frames.ts";
 import { writeJson } from "../src/protocol/json.ts";
 import { encodeMessage, MAX_VALUES, messageType, type Plain } from "../src/protocol/messages.ts";
 import { sortPaced } from "../src/services/sort-paced.ts";
-import { fillBudget, heldBytes, limitBudget, untilReleased, watchHolders } from "./budget.ts";
 import { startStore } from "./start-store.ts";
+
+const { fillBudget, heldBytes, limitBudget, untilReleased, watchHolders } = budgetKit(
+  memoryBudget,
+  Reservation,
+);
 
 interface Reply {
   readonly kvs?: readonly { readonly key: string }[];

@@ -1,8 +1,16 @@
 import { crc32c } from "@dt/codec";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
 import { TIMEOUT_MS } from "@dt/test-kit";
+import {
+  blob,
+  int16,
+  int32,
+  openFrames,
+  request,
+  text,
+  type Frames,
+} from "@dt/test-kit/kafka-frames";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { blob, int16, int32, openFrames, request, text, type Frames } from "./frames.ts";
 import { startBrokers, type AtEnd } from "./start-brokers.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });

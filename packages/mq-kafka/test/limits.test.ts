@@ -3,13 +3,15 @@ import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
 import { memoryBudget } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
 import { until } from "@dt/test-kit";
+import { budgetKit } from "@dt/test-kit/budget";
+import { int32, openFrames, request, type Frames } from "@dt/test-kit/kafka-frames";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { Apis, type ApiName } from "../src/protocol/apis.ts";
 import { MAX_ELEMENTS, MessageReader } from "../src/protocol/message-reader.ts";
 import { MessageWriter } from "../src/protocol/message-writer.ts";
-import { fillBudget, heldBytes, untilReleased, watchHolders } from "./budget.ts";
-import { int32, openFrames, request, type Frames } from "./frames.ts";
 import { startBrokers } from "./start-brokers.ts";
+
+const { fillBudget, heldBytes, untilReleased, watchHolders } = budgetKit(memoryBudget, Reservation);
 
 interface Partition {
   readonly errorCode: number;

@@ -3,11 +3,11 @@ import { crc32c } from "@dt/codec";
 import { MqClient } from "@dt/mq";
 import { RaftError } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { blob, int16, int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Apis, type ApiName } from "../src/protocol/apis.ts";
 import { MessageReader } from "../src/protocol/message-reader.ts";
 import { MessageWriter } from "../src/protocol/message-writer.ts";
-import { blob, int16, int32, openFrames, request, text } from "./frames.ts";
 import { startBrokers, type Brokers } from "./start-brokers.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });

@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS } from "@dt/test-kit";
+import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import { Admin } from "@platformatic/kafka";
 import { ConfigResourceTypes, Kafka, logLevel } from "kafkajs";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { int32, openFrames, request, text } from "../kafka-frames.ts";
 import { preparedCluster } from "./scratch.ts";
 
 const POLL = { timeout: TIMEOUT_MS, interval: 200 };

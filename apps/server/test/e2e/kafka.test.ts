@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand, type BatchCodec } from "@dt/mq";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import {
   Admin,
   compressionsAlgorithms,
@@ -25,7 +26,6 @@ import {
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TopicAdmin } from "../../src/index.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
-import { int32, openFrames, request, text } from "../kafka-frames.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 

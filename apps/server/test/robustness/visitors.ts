@@ -4,9 +4,9 @@ import { decodeOffset, encodeFind, MqCommand } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { RpcClient } from "@dt/rpc";
 import { seededIntegers } from "@dt/test-kit";
+import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import { expect } from "vitest";
 import { CONFIG_GROUP_ID, type ClusterNode } from "../../src/index.ts";
-import { int32, openFrames, request, text } from "../kafka-frames.ts";
 import { PASSWORD, VISITORS, type SecuredCluster } from "./secured-cluster.ts";
 import { Loops, type Workload } from "./workload.ts";
 

@@ -1,3 +1,4 @@
+import { blob, request } from "@dt/test-kit/kafka-frames";
 import { mutations, RUNS, split } from "@dt/test-kit/property";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -9,7 +10,6 @@ import { MAX_ELEMENTS, MessageReader } from "../../src/protocol/message-reader.t
 import { MessageWriter } from "../../src/protocol/message-writer.ts";
 import { ProtocolError } from "../../src/protocol/protocol-error.ts";
 import type { Field, Scalar } from "../../src/protocol/schema.ts";
-import { blob, request } from "../frames.ts";
 
 const LOGIN = { isRaw: false, peer: {} } as KafkaLogin;
 const BYTES = fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes));

@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { until } from "@dt/test-kit";
+import { until } from "./until.ts";
 
 /** A Kafka client that sends raw frames. */
 export interface Frames {
