@@ -14,7 +14,7 @@ import { Fetcher } from "./fetcher.ts";
 import { findOffset } from "./find-offset.ts";
 import { MessageIterator, type MessageRun } from "./message-iterator.ts";
 import { OutageRetry } from "../outage.ts";
-import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
+import { checkSeek, choose, isChosen, type PartitionChoice } from "./partition-choice.ts";
 import { PartitionPosition } from "./partition-position.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import type { TopicCache } from "../topic-cache.ts";
@@ -138,12 +138,12 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
 
   /** Stops delivery from these partitions until `resume`. Messages that the loop already holds are still delivered. */
   pause(choice: PartitionChoice = {}): void {
-    this.#chosen(choice).forEach((position) => (position.isPaused = true));
+    choose(this.#positions, choice).forEach((position) => (position.isPaused = true));
   }
 
   /** Resumes delivery from paused partitions. */
   resume(choice: PartitionChoice = {}): void {
-    this.#chosen(choice).forEach((position) => (position.isPaused = false));
+    choose(this.#positions, choice).forEach((position) => (position.isPaused = false));
     this.#notify();
     this.#fetcher.schedule();
   }
@@ -156,8 +156,8 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     checkSeek(to, choice);
     await this.open();
     await Promise.all(
-      this.#chosen(choice).map(async (position) => {
-        position.seek(await this.#find(position.groupId, to));
+      choose(this.#positions, choice).map(async (position) => {
+        position.seek(await findOffset(this.#channel, position.groupId, to));
       }),
     );
     this.#fetcher.schedule();
@@ -222,7 +222,12 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
         }
         return known.has(groupId)
           ? []
-          : new PartitionPosition(topic, partition, groupId, await this.#find(groupId, from));
+          : new PartitionPosition(
+              topic,
+              partition,
+              groupId,
+              await findOffset(this.#channel, groupId, from),
+            );
       }),
     );
     const all = (await Promise.all(found)).flat();
@@ -235,11 +240,6 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
       this.#positions = [...rest, ...added];
       this.#fetcher.follow(this.#positions);
     }
-  }
-
-  async #find(groupId: number, target: SeekTarget | { readonly offset: number }): Promise<number> {
-    const isOffset = typeof target !== "string" && "offset" in target;
-    return isOffset ? target.offset : findOffset(this.#channel, groupId, target);
   }
 
   #take(): ConsumerRun | null {
@@ -256,11 +256,6 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
       }
     }
     return null;
-  }
-
-  #chosen(choice: PartitionChoice): PartitionPosition[] {
-    checkChoice(choice);
-    return this.#positions.filter((each) => isChosen(each, choice));
   }
 
   #fail(error: Error): void {

@@ -22,7 +22,7 @@ import {
 } from "./group-options.ts";
 import { isInLoop, markLoop } from "./loop-context.ts";
 import { MessageIterator, type MessageRun } from "./message-iterator.ts";
-import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
+import { checkSeek, choose, type PartitionChoice } from "./partition-choice.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 
 /** How long `close()` waits for the body of a `for await` loop, which may be waiting for the caller of `close()`. */
@@ -274,12 +274,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * Messages that the loop already holds are still delivered.
    */
   pause(choice: PartitionChoice = {}): void {
-    this.#chosen(choice).forEach((part) => (part.isPaused = true));
+    choose(this.#member.parts.values(), choice).forEach((part) => (part.isPaused = true));
   }
 
   /** Resumes delivery from paused partitions. */
   resume(choice: PartitionChoice = {}): void {
-    this.#chosen(choice).forEach((part) => (part.isPaused = false));
+    choose(this.#member.parts.values(), choice).forEach((part) => (part.isPaused = false));
     this.#notify();
     this.#fetcher.schedule();
   }
@@ -291,9 +291,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   ): Promise<void> {
     checkSeek(to, choice);
     await Promise.all(
-      this.#chosen(choice).map(async (part) => {
-        const isOffset = typeof to !== "string" && "offset" in to;
-        part.seek(isOffset ? to.offset : await findOffset(this.#channel, part.groupId, to));
+      choose(this.#member.parts.values(), choice).map(async (part) => {
+        part.seek(await findOffset(this.#channel, part.groupId, to));
       }),
     );
     this.#fetcher.schedule();
@@ -446,11 +445,6 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         }
       });
     }
-  }
-
-  #chosen(choice: PartitionChoice): AssignedPartition[] {
-    checkChoice(choice);
-    return [...this.#member.parts.values()].filter((part) => isChosen(part, choice));
   }
 
   /** Reserves the next partition with messages, in round-robin order. */

@@ -28,8 +28,17 @@ export function isChosen(
   );
 }
 
+/** Returns the partitions that an application's choice selects. */
+export function choose<P extends Required<PartitionChoice>>(
+  parts: Iterable<P>,
+  choice: PartitionChoice,
+): P[] {
+  checkChoice(choice);
+  return [...parts].filter((part) => isChosen(part, choice));
+}
+
 /** Throws DT_MQ_OPTIONS: a misspelt choice would select every partition. */
-export function checkChoice(choice: PartitionChoice): void {
+function checkChoice(choice: PartitionChoice): void {
   if (!(choice instanceof ReceivedMessage)) {
     resolveOptions(choice, ALL, RULES);
   }
