@@ -7,6 +7,7 @@ import { MqCommand } from "../command/numbers.ts";
 import { decodeLost, encodeLost, MAX_LETTERS } from "../command/work.ts";
 import type { Delivery, StoredRun } from "../delivery.ts";
 import { MqError } from "../errors.ts";
+import { required } from "../required.ts";
 import type { ChannelCallOptions, MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
@@ -108,7 +109,7 @@ export class DeadLetters {
       const groupIds = await groupsOf(letter.from.topic);
       // The topic may have been recreated with fewer partitions.
       const partition = letter.from.partition % groupIds.length;
-      const groupId = groupIds[partition] as number;
+      const groupId = required(groupIds[partition], "the partition's group");
       await check(groupId);
       if (await this.#isSuperseded(letter, groupId)) {
         return false;
@@ -299,5 +300,9 @@ export class DeadLetters {
 
 function memoize<K, V>(compute: (key: K) => V): (key: K) => V {
   const known = new Map<K, V>();
-  return (key) => known.get(key) ?? (known.set(key, compute(key)).get(key) as V);
+  return (key) => {
+    const value = known.get(key) ?? compute(key);
+    known.set(key, value);
+    return value;
+  };
 }

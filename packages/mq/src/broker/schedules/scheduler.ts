@@ -7,6 +7,7 @@ import { TopicCache } from "../../client/topic-cache.ts";
 import { decodeMessage } from "../../command/schedules.ts";
 import type { TopicInfo } from "../../command/topics.ts";
 import { MqError } from "../../errors.ts";
+import { required } from "../../required.ts";
 import { Occurrence } from "../../schedule/occurrence.ts";
 import { isAhead, rewind, Timetable, type Progress } from "../../schedule/timetable.ts";
 import type { TopicSource } from "../../server/topic-commands.ts";
@@ -102,7 +103,10 @@ export class Scheduler {
   #waitOf({ entry, isOrphan }: KnownSchedule, nowMs: number): number {
     const { isPaused, nextMs, progress } = entry;
     const isCorrected = isAhead(progress, nowMs) && rewind(progress, nowMs) !== null;
-    const dueMs = isOrphan ? 0 : isPaused ? Infinity : isCorrected ? 0 : (nextMs ?? Infinity);
+    // Deleting an orphan and following a corrected clock do not wait for an occurrence.
+    const isUrgent = isOrphan || (isCorrected && !isPaused);
+    const occursMs = isPaused || nextMs === null ? Infinity : nextMs;
+    const dueMs = isUrgent ? 0 : occursMs;
     return Math.max(dueMs - nowMs, (this.#failures.get(entry)?.retryMs ?? 0) - performance.now());
   }
 
@@ -149,7 +153,7 @@ export class Scheduler {
     nowMs: number,
   ): Promise<Partial<ScheduleEntry>> {
     const { name, missed, progress } = entry;
-    const firstMs = entry.nextMs as number;
+    const firstMs = required(entry.nextMs, "the time of a due schedule");
     const latestMs = timetable.latest(firstMs, nowMs);
     const dueMs =
       missed === "all"
@@ -175,7 +179,7 @@ export class Scheduler {
   /** Makes the queues examine the occurrence now. Otherwise it would wait behind their unread messages. */
   async #index({ name, groupIds }: TopicInfo, partition: number): Promise<void> {
     const { raft } = this.#node.client;
-    const groupId = groupIds[partition] as number;
+    const groupId = required(groupIds[partition], "the partition's group");
     const queues = await queuesOf(raft, new TopicCache(raft, CONFIG_GROUP_ID), name, groupId);
     await Promise.all(queues.map((calls) => calls.call(groupId, "prepare", { isIndexed: true })));
   }

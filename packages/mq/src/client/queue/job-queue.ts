@@ -19,6 +19,7 @@ import {
 import { JOB_STATES } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
+import { required } from "../../required.ts";
 import { resolveOptions } from "../check-options.ts";
 import { MessageReader } from "../consumer/read-messages.ts";
 import type { DeadLetterFilter, DeadLetters } from "../dead-letters.ts";
@@ -181,7 +182,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       deadLetterTopic ??= each.settings.deadLetterTopic;
     }
     const isPaused = all.every(({ settings }) => settings.isPaused);
-    const { settings } = all[0] as QueueReply<"status">;
+    const { settings } = required(all[0], "the status of partition 0");
     return { ...limitsOf(settings), isPaused, deadLetterTopic, ...counts };
   }
 
@@ -206,10 +207,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     const topic = state === "dead" ? await this.#findDeadLetterTopic() : this.topic;
     const { length } = topic === null ? [] : await this.#calls.groupIds(topic);
     const jobs: JobInfo[] = [];
-    while (partition < length && jobs.length < limit) {
+    while (topic !== null && partition < length && jobs.length < limit) {
       const left = limit - jobs.length;
       const page = await (state === "dead"
-        ? this.#listDead(topic as string, { partition, startOffset: offset }, left)
+        ? this.#listDead(topic, { partition, startOffset: offset }, left)
         : this.#listUnfinished(partition, { states: [state], offset, endOffset: null }, left));
       jobs.push(...page.jobs);
       partition += Number(page.nextOffset === null);
@@ -228,8 +229,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   async get(job: JobRef | string): Promise<Info | null> {
     const ref = await this.#refOf(job);
     const isDead = ref?.deadLetter !== undefined;
-    const found =
-      (ref && (await this.#find(ref))) ?? (isDead ? null : await this.#history.find(ref ?? job));
+    let found = ref === null ? null : await this.#find(ref);
+    if (found === null && !isDead) {
+      found = await this.#history.find(ref ?? job);
+    }
     return found && this.#complete(found);
   }
 

@@ -17,6 +17,7 @@ import { MqError } from "../../errors.ts";
 import { decodeJson, encodeJson } from "../../group/group-request.ts";
 import { isReserved } from "../../partition/work-queues.ts";
 import { levelReason } from "../../rejection.ts";
+import { required } from "../../required.ts";
 import type { ChannelCallOptions, MqChannel } from "../channel.ts";
 import { toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
@@ -153,7 +154,9 @@ export class QueueCalls {
     change: SettingsChange,
   ): Promise<QueueReply<"configure">> {
     const settings = { ...change, partition, partitions: groupIds.length };
-    return this.call(groupIds[partition] as number, "configure", { settings });
+    return this.call(required(groupIds[partition], "the partition's group"), "configure", {
+      settings,
+    });
   }
 
   /**

@@ -10,6 +10,7 @@ import { MAX_OFFSETS } from "../../command/queue.ts";
 import { MAX_PAUSE_MS } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
+import { required } from "../../required.ts";
 import type { Message } from "../producer/message.ts";
 import type { JobInfo } from "../queue/job-info.ts";
 import { JobQueue, type QueueOptions, type QueueParts } from "../queue/job-queue.ts";
@@ -98,7 +99,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
   async send(value: In, options: QueueSendOptions = {}): Promise<SentJob> {
     checker.check({ options }, { options: is.object });
     const [job] = await this.sendBatch([{ ...options, value }]);
-    return job as SentJob;
+    return required(job, "the sent job");
   }
 
   /** Sends many jobs, and resolves with one item for each. If one is invalid, none is sent. Rejects with DT_MQ_INCOMPLETE if only some are stored. */

@@ -48,7 +48,9 @@ export class JobHandler {
     const { deadLetterTopic } = this.#options;
     const own = attemptOptionsOf(message);
     const { timeoutMs = this.#options.timeoutMs } = own;
-    const maxTries = own.maxTries ?? (deadLetterTopic === null ? Infinity : this.#options.maxTries);
+    // Without a dead-letter topic, giving up would lose the job, so only its sender may ask for that.
+    const defaultTries = deadLetterTopic === null ? Infinity : this.#options.maxTries;
+    const maxTries = own.maxTries ?? defaultTries;
     let reason: string;
     let failure: unknown;
     let isFinal = job.tries >= maxTries;

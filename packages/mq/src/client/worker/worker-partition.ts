@@ -212,7 +212,10 @@ export class WorkerPartition implements MessageSource {
       hasNotes &&
       performance.now() < this.#legacyUntilMs &&
       all.every(({ result }) => result === undefined);
-    const sent = isLegacy ? legacy() : hasNotes ? this.#orLegacy(send(all), legacy) : send(all);
+    let sent = isLegacy ? legacy() : send(all);
+    if (hasNotes && !isLegacy) {
+      sent = this.#orLegacy(sent, legacy);
+    }
     sent.then(
       (lost) => outcomes.forEach(({ job, resolve }) => resolve(!lost.includes(job.offset))),
       (error: Error) =>

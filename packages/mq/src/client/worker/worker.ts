@@ -5,6 +5,7 @@ import type { BatchCodecs } from "../../batch/compression.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { MAX_TAKE, type GivenBytes, type SettledJob } from "../../command/work.ts";
 import { MqError } from "../../errors.ts";
+import { required } from "../../required.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveOptions } from "../check-options.ts";
 import { Attempt, type AttemptOwner } from "./attempt.ts";
@@ -370,7 +371,7 @@ export class Worker {
   async #process(attempt: Attempt, given: GivenMessages, isLate: boolean): Promise<void> {
     const { part, offset, tries } = attempt;
     const message = given.byOffset.get(offset);
-    const handler = this.#handler as JobHandler;
+    const handler = required(this.#handler, "the handler of a running worker");
     let pauseMs: number | null = null;
     if (isLate) {
       // After a slow response, as during an election, the worker cannot tell how much of the lease is left.
@@ -401,7 +402,8 @@ export class Worker {
     }
     this.#free++;
     this.#schedule();
-    const kind = attempt.isDead ? "deadLetter" : attempt.isPostponed ? "postponed" : undefined;
+    const retryKind = attempt.isPostponed ? "postponed" : undefined;
+    const kind = attempt.isDead ? "deadLetter" : retryKind;
     const outcome: SettledJob = {
       offset,
       tries,

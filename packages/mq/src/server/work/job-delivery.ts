@@ -3,6 +3,7 @@ import { SLICE_BYTES } from "../../batch/slices.ts";
 import type { Given, TakeRequest } from "../../command/work.ts";
 import type { OpenJob } from "../../partition/work-change.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";
+import { required } from "../../required.ts";
 import { pace } from "../resources.ts";
 import { ControlPlan } from "./control-plan.ts";
 import type { DueJobs } from "./due-jobs.ts";
@@ -53,17 +54,15 @@ export class JobDelivery {
     const expired = find(order.expired.first(open, find, nowMs) ?? -1);
     const isAdmitted =
       expired !== null && isolationOf(connection).admits(expired, this.#source.nodeId, nowMs);
-    const times = [
-      expired === null ? order.expired.nextMs : nowMs + (isAdmitted ? 0 : ISOLATION_POLL_MS),
-    ];
+    const admittedMs = isAdmitted ? nowMs : nowMs + ISOLATION_POLL_MS;
+    // An expired job still has its slot, so the concurrency limit does not delay it.
+    const times = [expired === null ? order.expired.nextMs : admittedMs];
     if (limits?.hasSlot(queue.leased) ?? true) {
       times.push(dueMsOf(order.retries), dueMsOf(order.deferred));
+      const hasWaiting = order.lanes?.hasNext ?? (control?.waiting.size ?? 0) > 0;
       if (open.size >= MAX_OPEN) {
         times.push(dueMsOf(order.whenFull));
-      } else if (
-        (order.lanes?.hasNext ?? (control?.waiting.size ?? 0) > 0) ||
-        nextOffset < this.#source.endOffset()
-      ) {
+      } else if (hasWaiting || nextOffset < this.#source.endOffset()) {
         return 0;
       } else {
         const range = order.ranges.first(ranges, (id) => ranges.get(id) ?? null, nowMs);
@@ -106,7 +105,7 @@ export class JobDelivery {
       return;
     }
     const suspect = offset;
-    const job = plan.find(suspect) as OpenJob;
+    const job = required(plan.find(suspect), "the expired job");
     const isolation = isolationOf(connection);
     if (isolation.admits(job, this.#source.nodeId, plan.nowMs)) {
       isolation.add(

@@ -9,6 +9,7 @@
 // duplicates. With a million unfinished jobs, that probability is below 1e-15 per send.
 import { PRIORITIES, type JobHeaders } from "../../batch/job-headers.ts";
 import type { OpenJob } from "../../partition/work-change.ts";
+import { required } from "../../required.ts";
 import { pushJob, shiftJob, type Lane } from "./lane.ts";
 
 /** The key of all jobs that no limit per key applies to. */
@@ -139,7 +140,7 @@ export class JobLanes {
   add({ offset, headers, key }: RunnableJob, timeMs: number, isFirst: boolean = false): void {
     const priority = (this.isIndexed ? headers.priority : undefined) ?? "normal";
     const at = isFirst ? 0 : PRIORITIES.length - PRIORITIES.indexOf(priority);
-    const { lanes, turns } = this.#levels[at] as Level;
+    const { lanes, turns } = required(this.#levels[at], "the level of a priority");
     const lane = lanes.get(key);
     this.size++;
     if (lane === undefined) {
@@ -159,7 +160,7 @@ export class JobLanes {
           blocked.add(key);
           continue;
         }
-        const lane = lanes.get(key) as Lane;
+        const lane = required(lanes.get(key), "the lane whose turn it is");
         const timeMs = lane[0] as number;
         const offset = lane[1] as number;
         shiftJob(lane);
@@ -268,7 +269,7 @@ export class JobLanes {
       return;
     }
     const { key } = started;
-    const count = (this.#counts.get(key) as number) - 1;
+    const count = required(this.#counts.get(key), "the count of a started key") - 1;
     if (count === 0) {
       this.#counts.delete(key);
     } else {

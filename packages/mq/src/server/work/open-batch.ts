@@ -217,9 +217,11 @@ export class BatchFinder {
       if (at < 0) {
         this.#keep(this.#maxReads - 1);
       }
-      const read = at < 0 ? await this.#readFrom(offset) : this.#reads.splice(at, 1)[0];
-      this.#reads.push(read as CachedRead);
-      const found = batchOf((read as CachedRead).batches, offset);
+      // A used read moves to the end, because `#keep` drops the first ones.
+      const [cached] = at < 0 ? [] : this.#reads.splice(at, 1);
+      const read = cached ?? (await this.#readFrom(offset));
+      this.#reads.push(read);
+      const found = batchOf(read.batches, offset);
       this.#open = found === undefined ? null : await OpenBatch.open(found);
       return this.#open;
     } finally {

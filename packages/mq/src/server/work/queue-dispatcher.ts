@@ -14,13 +14,13 @@ import { encodeJson } from "../../group/group-request.ts";
 import { encodeWorkChange, EXTENSION_LEVEL } from "../../partition/work-change.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import { isAbandoned, type WorkQueue } from "../../partition/work-queues.ts";
+import { required } from "../../required.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
 import { pace } from "../resources.ts";
 import type { ServedPartition } from "../served-partition.ts";
 import { JobDelivery } from "./job-delivery.ts";
-import type { JobLanes } from "./job-lanes.ts";
 import { JOB_BYTES, JobOrder } from "./job-order.ts";
 import { MAX_OPEN, WorkPlan, type JobMessage } from "./work-plan.ts";
 
@@ -194,6 +194,7 @@ export class QueueDispatcher {
       );
       const { lanes } = order;
       if (lanes === null || !order.hasLanes(queue)) {
+        // The queue may change while the build reads the log, and the lanes would then be stale.
         const before = [queue?.version, queue?.trims].join();
         await order.build(queue, plan);
         if (this.#currentQueue() !== queue || [queue?.version, queue?.trims].join() !== before) {
@@ -291,7 +292,7 @@ export class QueueDispatcher {
     if (deadLetterTopic !== "" && isEnabled && deadLetterTopic !== settings.deadLetterTopic) {
       plan.configure({ deadLetterTopic });
     }
-    const lanes = plan.lanes as JobLanes;
+    const lanes = required(plan.lanes, "the lane order of a take");
     const given = await this.#delivery.give(plan, lanes, take, request.connection);
     const bytes = given.batches.reduce((sum, { length }) => sum + length, 0);
     this.#memory.resize(this.#memory.bytes + bytes);

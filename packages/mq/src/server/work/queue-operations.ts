@@ -188,13 +188,14 @@ export class QueueOperations {
         const needsIndex =
           wanted.op === "runNow" && found.length > 0 && offset >= this.viewOf(queue).nextOffset;
         const change: ChangeRequest["change"] = (plan) => {
+          if (wanted.op === "remove") {
+            return counted(plan.cancel(found.map(({ message }) => message)));
+          }
           const usesKeys = plan.lanes?.usesKeys === true;
-          const count =
-            wanted.op === "remove"
-              ? plan.cancel(found.map(({ message }) => message))
-              : found.filter(({ message, key }) => plan.runNow(message, usesKeys ? key : NO_KEY))
-                  .length;
-          return counted(count);
+          const moved = found.filter(({ message, key }) =>
+            plan.runNow(message, usesKeys ? key : NO_KEY),
+          );
+          return counted(moved.length);
         };
         return { needsIndex, change };
       }
@@ -316,7 +317,9 @@ export class QueueOperations {
           const count = Math.min(page.offsets.length - at, (batch?.endOffset ?? offset) - offset);
           await pace(count * MESSAGE_BYTES);
           // The queue may have advanced meanwhile.
-          view = view.nextOffset < (this.#stored(name)?.nextOffset ?? 0) ? this.viewOf(name) : view;
+          if (view.nextOffset < (this.#stored(name)?.nextOffset ?? 0)) {
+            view = this.viewOf(name);
+          }
         }
         if (batch !== null) {
           const message = { offset, headers: batch.headersOf(offset) };

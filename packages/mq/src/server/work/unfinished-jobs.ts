@@ -34,9 +34,10 @@ export function candidates(
 ): OffsetPage {
   const hasWaiting = states.includes("waiting");
   const hasDelayed = states.includes("delayed");
-  const found = (hasWaiting ? control?.waiting.slice(from, count) : null) ?? [];
+  const found = hasWaiting && control !== null ? control.waiting.slice(from, count) : [];
+  const lastOfFullPage = found.length < count ? undefined : found.at(-1);
   // Each source is complete before this offset.
-  let end = Math.min(endOffset, found.length < count ? Infinity : (found.at(-1) as number) + 1);
+  let end = Math.min(endOffset, (lastOfFullPage ?? Infinity) + 1);
   for (const [offset, job] of open) {
     if (offset >= from && states.includes(stateOf(job, nowMs))) {
       found.push(offset);

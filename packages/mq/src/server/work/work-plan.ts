@@ -16,6 +16,7 @@ import {
   TENTATIVE_TAGS,
   type WorkQueue,
 } from "../../partition/work-queues.ts";
+import { required } from "../../required.ts";
 import { ControlPlan } from "./control-plan.ts";
 import { isDeferred, type JobLanes, type RunnableJob } from "./job-lanes.ts";
 import { RangePlan } from "./range-plan.ts";
@@ -235,7 +236,7 @@ export class WorkPlan {
    */
   enqueue(job: RunnableJob, timeMs: number): void {
     const { offset } = job;
-    const lanes = this.lanes as JobLanes;
+    const lanes = required(this.lanes, "the lane order of a plan");
     const open = this.find(offset);
     const isNext = open !== null && this.control.isNext(offset, open.tries);
     if (open !== null && (isNext || open.tries > 0 || !lanes.isIndexed)) {
@@ -369,7 +370,8 @@ export class WorkPlan {
       const hasFailed = kind === "deadLetter" || error !== undefined;
       this.#deadLetters += Number(kind === "deadLetter");
       this.control.note("result", offset, isCanceled ? undefined : result);
-      this.finish(offset, isCanceled ? "canceled" : hasFailed ? "failed" : "completed", error);
+      const outcome = hasFailed ? "failed" : "completed";
+      this.finish(offset, isCanceled ? "canceled" : outcome, error);
       return true;
     }
     if (job.isPostponed === true) {
