@@ -25,7 +25,7 @@ export interface LeaderHint {
  *   it a new id and an empty directory.
  * - `DT_RAFT_NEW_HISTORY`: A new member is recording which restore it belongs to. Wait.
  * - `DT_RAFT_UNKNOWN_MEMBER`: A peer that is not a member requested log entries. Fix the peer.
- * - `DT_RAFT_SESSION_CALL`: A session call is malformed. Fix the client.
+ * - `DT_RAFT_SESSION_CALL`: The leader lacks the command of a session call, as during an upgrade, or the call is malformed.
  * - `DT_RAFT_REQUEST_MALFORMED`: An administration request or a raft message is malformed. Fix the peer.
  */
 export type RaftFault =

@@ -78,7 +78,7 @@ export type RpcFault =
       readonly maxFrameBytes: number;
     }
   /**
-   * `encode` threw, or the command or group id is out of range.
+   * `encode` threw, or the command or group id is out of range; see `cause`.
    * Remedy: Fix the arguments.
    */
   | { readonly code: "DT_RPC_ENCODE" }

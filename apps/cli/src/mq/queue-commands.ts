@@ -56,6 +56,10 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
       .addOption(outputOption());
   command("list")
     .description("list the work queues and their pending messages")
+    .addHelpText(
+      "after",
+      notes("UNFINISHED does not include UNDELIVERED. The backlog of a queue is their sum."),
+    )
     .action((topic: string, options: AdminCommandOptions) => listQueues(context, topic, options));
   command("delete")
     .argument("<queue>", "queue name")

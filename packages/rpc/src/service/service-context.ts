@@ -74,6 +74,9 @@ export class ServiceContext implements CallParent, CancelTarget, DeadlineEntry {
    * Aborted when this side starts to close the connection, or the target group is retired. The call can still
    * complete within the `drainMs` of `close` or `retire`, so a long-lived stream should end now. Throw the
    * reason, for example with `stopping.throwIfAborted()`, to report it to the caller.
+   *
+   * The caller's error then has `mayHaveExecuted: false`, and a pool may move the call to another server. A method that
+   * has already changed something must finish, or throw a `ServiceError` with `Status.internal`.
    */
   get stopping(): AbortSignal {
     const { groupStopping } = this.request;
