@@ -9,6 +9,7 @@ import { warnOfOldLeader } from "../client/old-leader.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print, warn } from "../terminal.ts";
+import { notes } from "../help-notes.ts";
 
 interface AuditOptions extends AdminCommandOptions {
   readonly by?: string;
@@ -22,6 +23,23 @@ interface AuditOptions extends AdminCommandOptions {
 export function registerAuditCommand(program: Command, context: CliContext): void {
   adminCommand(program, "audit")
     .description("show who changed releases, permissions, topics, queues and nodes, newest first")
+    .addHelpText(
+      "after",
+      notes(
+        "Recorded before the change: `publish`, `canary`, `promote`, `rollback`, `policy`, `edit-release`, " +
+          "`delete`, `permissions`, `topic`, `delete-topic`, `groups` and `members`. A rollback after a failed wave " +
+          "is marked `automatic`, and has the node's login. It has the login of a command that follows the rollout " +
+          "only if the leader does not act.",
+        "Recorded after the action: `trim`, `queue`, `delete-jobs`, `schedule`, `delete-offsets`, `drain`, " +
+          "`take-over` and `backup`. A node that fails at that moment loses the record. Each node records 10 per " +
+          "login, action and target in 10 minutes. The record of a removed dead job has the dead-letter topic as its " +
+          "target. Clients and leaders of 0.3.0 remove dead jobs without a record.",
+        "`reveal` is recorded when `--reveal` or the console shows secrets, or `dt config` prints them to a script " +
+          "with a warning.",
+        "Not recorded: reads, drafts, keys outside `config/`, messages, new and retried jobs, committed offsets, " +
+          "leadership transfers and an administrator's direct changes to the trail.",
+      ),
+    )
     .option("--by <user>", "only this login, such as alice or token:ci")
     .addOption(new Option("--action <action>", "only this action").choices(AUDIT_ACTIONS))
     .option("--target <prefix>", "only namespaces or topics that start with this")

@@ -82,6 +82,17 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .description(
       "run a command with the settings as environment variables, and restart it on a release",
     )
+    .addHelpText(
+      "after",
+      notes(
+        "A new release must pass a health check within `--health-start`. During a rolling release, three failed " +
+          "checks in a row also reject it. A wave passes only after each of its instances has passed a check that " +
+          "started after `--healthy-for`, and not while an instance's latest check has failed. `--max-failures` " +
+          "exempts that many instances. dt does not check the command at other times.",
+        "Until a restarted command has passed its checks, `dt config who` shows its release as `starting`. A " +
+          "rollback or a later release ends that wait at once.",
+      ),
+    )
     .addArgument(NAMESPACE)
     .argument("[command...]", "the command and its arguments, after --")
     .option("--signal <name>", "send this signal, such as HUP, instead of restarting", signalName)
@@ -149,6 +160,13 @@ export function registerConfigCommands(program: Command, context: CliContext): v
         "With Spring profiles, all namespaces are checked first, and then published in one transaction, or in several if they exceed its limits. Each has " +
           "its own releases, schema and rollback. A profile that is no longer in the files keeps its release " +
           "until you run `dt config delete`, and a warning names it.",
+        "A namespace whose current release merges its profiles stays merged until you pass `--profiles`. If it is " +
+          "unclear whether a split would remove keys by mistake, the command fails and asks for one of `--profiles` and " +
+          "`--no-profiles`.",
+        "`publish`, `promote` and the console check that a release can be read in every format that could read its " +
+          "predecessor. They reject two keys that get the same name, such as `db.pool` and `db/pool`, if a running " +
+          "instance reads that format. Otherwise they warn. `--format-check collisions` always rejects such keys, " +
+          "`strict` rejects every lost format, and `warn` none.",
       ),
     )
     .addArgument(NAMESPACE)
@@ -188,6 +206,9 @@ export function registerConfigCommands(program: Command, context: CliContext): v
         "A file NAME-PROFILE belongs to the application NAME if NAME has a file of its own, or if another file or document has that " +
           "profile. Otherwise the whole name is an application. Unchanged files create no release. The command prints the changed values, " +
           "so mark secrets with dt config secret before the first import or dry run.",
+        "A namespace whose files were removed keeps its release until you run `dt config delete`. A warning names " +
+          "a removed profile, but not a removed application. A namespace whose files have no settings left gets an " +
+          "empty release.",
       ),
     )
     .argument("<directory>", "the directory with the .yml, .yaml and .properties files")
@@ -249,6 +270,32 @@ export function registerConfigCommands(program: Command, context: CliContext): v
 
   withConnectOptions(config.command("rollout"))
     .description("show the progress of a rolling release")
+    .addHelpText(
+      "after",
+      notes(
+        "`history` and `list` show a wave as a canary rule. Its percentage is a threshold on the hashes of the " +
+          "instances, so it can differ from the size of the wave. The rollback of a failed rollout has the author " +
+          "`automatic`.",
+        "Raise `--max-failures` if an autoscaler stops instances. `publish`, `rollout` and `history` name the " +
+          "failures that it tolerates. If all instances of a small wave stop, others replace them. A wave always " +
+          "needs one healthy instance, so it fails if all its instances reject the release, whatever " +
+          "`--max-failures` allows.",
+        "A rollout continues if `canary` or `gray` adds instances to its release, and watches them too. A second " +
+          "`--rolling` is rejected, or follows the running rollout if it has the same values. These commands end a " +
+          "rollout:",
+        "- `gray`, `canary --replace` or a lower `--percent` that takes the release from a part of the wave. Only " +
+          "the selected instances then have it, as an ordinary canary release.",
+        "- `publish`, `promote`, `canary` or `gray` that starts a canary of another release. The rollout's " +
+          "instances return to the previous release, unless the canary selects them.",
+        "- `canary --all`, `gray --all`, or `rollback` with the release's own number. All instances get the " +
+          "release at once, without an automatic rollback.",
+        "- `publish` or `promote` to all instances, or `import`. All instances get the new release at once, " +
+          "without an automatic rollback. That includes any changes that it shares with the rolling release, on " +
+          "which the draft is based.",
+        "- `rollback`, or `canary --all` of another release, which replaces the rolling one.",
+        "- `delete`, which also deletes the namespace.",
+      ),
+    )
     .addArgument(NAMESPACE)
     .option("--wait", "follow the rollout to its end; fail if it is rolled back", false)
     .addOption(outputOption())
@@ -269,6 +316,21 @@ export function registerConfigCommands(program: Command, context: CliContext): v
 
   withConnectOptions(config.command("secret"))
     .description("mark keys as secret, so that their values are masked; without keys, list them")
+    .addHelpText(
+      "after",
+      notes(
+        "A mark covers Spring's other spellings: `api/secret-key` covers `api.secretKey` and `API_SECRETKEY`. A " +
+          "mark in `web` covers its profiles, such as `web/prod`. For logins that may read `web`, it also applies " +
+          "under a label, such as `staging/web`. A mark in `application` covers all applications and their profiles, " +
+          "for logins that may read `application`. Other logins get a warning.",
+        "They get that warning even if `application` does not exist, because the login cannot tell. To withhold " +
+          "the shared values, grant only `config/application/releases/policy`.",
+        "Scripts read values with `dt config export`, `get KEY` and `get -o json`. Unless their output is a " +
+          "terminal, these commands withhold only the keys that the namespace itself marks in that exact spelling. " +
+          "They print other secrets, with a warning and a `reveal` audit record. `dt config secret`, `publish " +
+          "--from` and `import` copy an application's marks to its published profiles.",
+      ),
+    )
     .addArgument(NAMESPACE)
     .argument("[keys...]", "each key includes everything below it")
     .option("--remove", "unmark the keys", false)

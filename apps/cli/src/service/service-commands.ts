@@ -23,6 +23,7 @@ import { isCallError } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { print, printableLines, warn } from "../terminal.ts";
+import { notes } from "../help-notes.ts";
 
 const UNKNOWN_ADVICE = "a write may have been applied: read the state before you retry";
 const GROUP_ADVICE =
@@ -44,6 +45,13 @@ export function registerServiceCommands(program: Command, context: CliContext): 
   adminCommand(service, "status")
     .description(
       "show the shards, leaders, migrations and divergence of each service; exits with 1 if a replica needs attention",
+    )
+    .addHelpText(
+      "after",
+      notes(
+        "`MIGRATIONS` compares the applied migrations with those in the node's code. `STATUS` names what waits for " +
+          "a deploy, a timer that fails or stays due, and a replica that is down or differs.",
+      ),
     )
     .argument("[service]", "default: all services")
     .action((name: string | undefined, options: AdminCommandOptions) =>
@@ -112,7 +120,7 @@ function format(services: readonly ServiceStatus[]): string {
     shards.flatMap(({ shard, groupId, leaderId, replicas }) =>
       replicas.map(({ nodeId, report, problem }) => {
         const pending = report?.pending.join(", ") ?? "";
-        const notes = [
+        const remarks = [
           problem,
           pending && `pending: ${pending}`,
           leaderId === 0 ? "no leader" : "",
@@ -126,7 +134,7 @@ function format(services: readonly ServiceStatus[]): string {
           nodeId === leaderId ? "leader" : role,
           report?.appliedIndex ?? "-",
           report === null ? "-" : `${report.appliedMigrations} of ${report.migrations}`,
-          notes.filter((note) => note !== "").join("; ") || "ok",
+          remarks.filter((note) => note !== "").join("; ") || "ok",
         ];
       }),
     ),

@@ -17,7 +17,13 @@ export const MAX_OFFSETS = 10_000;
 export const MAX_RESULTS = 1000;
 const MAX_REQUEST_BYTES = 256 << 10;
 
-/** The limits of a work queue. Null means no limit. */
+/**
+ * The limits of a work queue. Null means no limit.
+ *
+ * A failover resets no limit. The concurrency and the rate are divided evenly among the partitions, so a queue stays
+ * below them while a partition has no jobs. Added partitions receive the limits and a pause. Each partition allows at
+ * least one job, even if the limit is below the number of partitions.
+ */
 export interface QueueSettings {
   /** The most jobs that run at once, across all workers. Each partition enforces an equal share. Default null. */
   readonly concurrency: number | null;
@@ -45,6 +51,9 @@ export interface QueueSettings {
    * How long `get` and `list` show a job after it has finished. Its result is kept at least as long. A partition keeps
    * about 200,000 finished jobs of a queue, and only while the topic has their messages. It requires feature level 4.
    * Default: none are kept, as with null.
+   *
+   * `list` returns them newest first, and their `dueMs` is the time at which they ended. A removed job counts as
+   * canceled, and a replaced one is not kept.
    */
   readonly keepFinishedMs?: number | null;
 }

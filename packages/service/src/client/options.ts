@@ -32,6 +32,11 @@ export interface CallOptions {
 export interface WatchOptions extends Pick<CallOptions, "shard" | "caller"> {
   /** How long the live read may be without a leader, at its start or later, before it throws. Default: the client's timeout. */
   readonly timeoutMs?: number | undefined;
-  /** Ends the live read, which then throws DT_RAFT_CANCELLED. */
+  /**
+   * Ends the live read, which then throws DT_RAFT_CANCELLED.
+   *
+   * Use it from outside the loop, because the generator's `return` waits for a pending `next`. For a read without
+   * input, write `watch(undefined, { signal })`.
+   */
   readonly signal?: AbortSignal | undefined;
 }

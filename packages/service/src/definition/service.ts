@@ -43,6 +43,12 @@ export interface WriteOptions<State = never> extends MethodOptions {
    * Makes a write without input a timer. Returns when it is next due in milliseconds since the epoch, or null if nothing is due. The
    * leader calls it like a read after each change, and runs the write at that time. The write must move the time forward. It
    * must compare with its `now`, because it may also run when nothing is due.
+   *
+   * Clients can call the write like any other. From the timer, its `caller` is `timer:`. If the time does not move
+   * forward, the leader logs a warning and slows the timer to one run per second. If the write or `dueAt` throws, the
+   * leader logs the cause and retries with a pause that grows to 30 seconds. During a deploy, a new timer starts when
+   * its write is enabled and the leader's code has `dueAt`. `dt service status` names a timer that fails or stays due,
+   * with the cause, until a retry succeeds.
    */
   readonly dueAt?: ((state: State) => number | null | undefined) | undefined;
   /**
@@ -140,6 +146,9 @@ export interface ReplicatedOptions<State, M extends Methods> {
    *
    * A migration that contains `PRAGMA foreign_keys = OFF` runs without `ON DELETE` actions, and its foreign keys are checked at
    * the end. With `database`, so does one that contains `DROP TABLE`. `BEGIN` and `COMMIT` are ignored.
+   *
+   * With state in memory, the leader tries a migration on a copy. A failed migration enables nothing, and the leader
+   * retries it every 30 seconds.
    */
   readonly migrations?: readonly (string | ((state: State) => void))[] | undefined;
   /** The number of shards, from 1 to 4,096. Each is a raft group with its own state. It cannot be changed later. Default 1. */

@@ -12,6 +12,8 @@ export interface GatewayOptions {
   /**
    * The logins, as `kind:name`, that may pass the option `caller`, as `fetchHandler` does. Methods trust what they pass. Default:
    * none, or every client if `serve` has no logins.
+   *
+   * `serviceKind` takes `{ gateways }` as its third argument, and has none by default.
    */
   readonly gateways?: readonly string[] | undefined;
 }

@@ -17,6 +17,10 @@ const OBJECTS = `
  * Creates a migration that copies the schema and the rows of a SQLite file, for a service with `database`. Make it the first
  * one. Every node needs the file until the migration has run, and never opens it afterwards. `simulateService` and a new cluster need it again.
  * Like any migration, it may log 64 MiB. Each shard gets all rows.
+ *
+ * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers and full-text tables. It fails, and the node
+ * logs why, if the file breaks a foreign key or the rules for SQL in the service reference, or has a contentless
+ * full-text table or text that is not UTF-8.
  */
 export function importDatabase(path: string): (db: Database) => void {
   return (db) => {

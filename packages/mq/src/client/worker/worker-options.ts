@@ -56,6 +56,9 @@ export interface WorkerOptions {
    *
    * A dead letter that exceeds the topic's `maxBatchBytes` is sent compressed. If it is still too large,
    * the worker passes DT_MQ_BATCH_TOO_LARGE to `onError`, and the job stays in its queue.
+   *
+   * Each queue in which the job fails writes its own dead letter. If a worker crashes at that moment, the dead letter
+   * may be stored twice with the same `dead-letter-id`; work queues skip the second copy.
    */
   readonly deadLetterTopic?: string;
   /**
