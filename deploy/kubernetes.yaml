@@ -80,7 +80,7 @@ spec:
   selector: {"app":"dt"}
   ports:
     - { name: dt, port: 7001 }
-    - { name: http, port: 9101 }
+    - { name: http-client, port: 9101 }
 ---
 # Source: dt/templates/services.yaml
 apiVersion: v1
@@ -94,7 +94,7 @@ spec:
   selector: {"app":"dt"}
   ports:
     - { name: dt, port: 7001 }
-    - { name: http, port: 9101 }
+    - { name: http-all, port: 9101 }
 ---
 # Source: dt/templates/statefulset.yaml
 apiVersion: apps/v1

@@ -50,9 +50,10 @@ securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true
 {{- toJson $ports }}
 {{- end }}
 
+{{/* Each Service has its own name for the HTTP port, so that a ServiceMonitor scrapes a pod once. */}}
 {{- define "dt.servicePorts" -}}
-{{- range $name, $port := include "dt.ports" . | fromJson }}
-    - { name: {{ $name }}, port: {{ int $port }} }
+{{- range $name, $port := include "dt.ports" .root | fromJson }}
+    - { name: {{ eq $name "http" | ternary $.http $name }}, port: {{ int $port }} }
 {{- end }}
 {{- end }}
 

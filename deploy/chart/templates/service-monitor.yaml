@@ -9,7 +9,7 @@ spec:
   selector:
     matchLabels: {{ merge (dict "app.kubernetes.io/component" "all") (include "dt.selector" . | fromJson) | toJson }}
   endpoints:
-    - port: http
+    - port: http-all
       interval: {{ .Values.serviceMonitor.interval }}
       {{- with .Values.tls.secretName }}
       scheme: https

@@ -10,7 +10,7 @@ spec:
   publishNotReadyAddresses: true
   selector: {{ include "dt.selector" . }}
   ports:
-    {{- include "dt.servicePorts" . }}
+    {{- include "dt.servicePorts" (dict "root" . "http" "http-pods") }}
 ---
 apiVersion: v1
 kind: Service
@@ -26,7 +26,7 @@ spec:
   {{- end }}
   selector: {{ include "dt.selector" . }}
   ports:
-    {{- include "dt.servicePorts" . }}
+    {{- include "dt.servicePorts" (dict "root" . "http" "http") }}
 ---
 apiVersion: v1
 kind: Service
@@ -38,4 +38,4 @@ spec:
   publishNotReadyAddresses: true
   selector: {{ include "dt.selector" . }}
   ports:
-    {{- include "dt.servicePorts" . }}
+    {{- include "dt.servicePorts" (dict "root" . "http" "http-all") }}

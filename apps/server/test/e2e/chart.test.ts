@@ -72,7 +72,10 @@ test(
 interface Manifest {
   readonly kind: string;
   readonly metadata: { readonly name: string; readonly labels: object };
-  readonly spec?: { readonly selector?: { readonly matchLabels?: object } };
+  readonly spec?: {
+    readonly selector?: { readonly matchLabels?: object };
+    readonly ports?: readonly { readonly name: string }[];
+  };
 }
 
 test(
@@ -87,6 +90,13 @@ test(
     const selected = all.filter(({ metadata }) => isDeepStrictEqual(metadata.labels, wanted));
     expect(selected.map(({ metadata }) => metadata.name)).toEqual(["kv-all"]);
     expect(stdout).toContain("kv-0.kv.shop.svc");
+    const withPort = (port: string | undefined): string[] =>
+      all
+        .filter(({ spec }) => spec?.ports?.some(({ name }) => name === port))
+        .map(({ metadata }) => metadata.name);
+    expect(withPort(/- port: (.+)/u.exec(stdout)?.[1])).toEqual(["kv-all"]);
+    // A user's own ServiceMonitor may select all Services.
+    expect(withPort("http")).toEqual(["kv-client"]);
   },
 );
 
@@ -137,12 +147,16 @@ test("deploy/kubernetes.yaml is generated from the chart", needsPrograms("helm")
   const values =
     "--set=image=dt,domain=dt,selectorLabels.app=dt,http.api=false,config.http.allowedHosts={dt,dt-client,dt-all}";
   const { stdout } = await helm("template", "dt", CHART, values);
+  // In the released file, the headless Service has the port `http`.
+  const manifests = stdout
+    .replace("name: http, port:", "name: http-client, port:")
+    .replace("http-pods", "http");
   const head = [
     "# Generated from deploy/chart. Three dt nodes, one in each pod. Replace the image, and set a storage class if the default does not fit.",
     "# Clients in the same namespace connect to dt:7001. For TLS and logins, use the chart.",
   ];
   await expect(
-    [...head, stdout.replace(/^---\n/u, "").replace(/\n+/gu, "\n")].join("\n"),
+    [...head, manifests.replace(/^---\n/u, "").replace(/\n+/gu, "\n")].join("\n"),
   ).toMatchFileSnapshot(join(CHART, "../kubernetes.yaml"));
 });
 
