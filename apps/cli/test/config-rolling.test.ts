@@ -127,14 +127,14 @@ it(
     });
     await listed("health", 1);
     expect((await publish("health --rolling", 2)).stderr).toMatch(
-      /a rejected the release: DT_KV_SETTINGS_UNHEALTHY: .*did not pass within 200ms: exit code 1/u,
+      /a rejected the release: DT_KV_SETTINGS_INVALID: .*did not pass within 200ms: exit code 1/u,
     );
     await listed("health", 1);
     await publish("health --healthy-for 1h --detach", 3);
     await listed("health", 1);
     await config("export health --out sick --format env");
     expect((await config("rollout health --wait")).stderr).toContain(
-      "DT_KV_SETTINGS_UNHEALTHY: the health check failed 3 times in a row",
+      "DT_KV_SETTINGS_INVALID: the health check failed 3 times in a row",
     );
     await expect.poll(() => instance.stdout).toBe("1\n2\n1\n3\n1\n");
   },

@@ -77,7 +77,7 @@ export type KvFault =
          */
         | "DT_KV_SETTINGS_FILE"
         /**
-         * The stored settings fail validation, or `dt config` cannot export or apply them.
+         * The stored settings fail validation, or `dt config` cannot export or apply them, or its command fails a health check.
          * Remedy: Fix each item of `fault.problems`.
          */
         | "DT_KV_SETTINGS_INVALID"
@@ -90,12 +90,7 @@ export type KvFault =
          * A namespace was deleted or never existed.
          * Remedy: Check its name and the `releases` option, or publish it.
          */
-        | "DT_KV_SETTINGS_MISSING"
-        /**
-         * The command of `dt config exec` failed its health check with a new release.
-         * Remedy: Check the command's log, then fix the release or the `--health-*` options.
-         */
-        | "DT_KV_SETTINGS_UNHEALTHY";
+        | "DT_KV_SETTINGS_MISSING";
       readonly problems: readonly string[];
     };
 

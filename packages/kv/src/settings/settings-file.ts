@@ -13,8 +13,6 @@ import { replaceFile } from "./replace-file.ts";
 export interface Rejection {
   readonly hash: string;
   readonly reason: string;
-  /** Default: DT_KV_SETTINGS_INVALID. */
-  readonly code?: "DT_KV_SETTINGS_UNHEALTHY" | undefined;
 }
 
 /** A saved copy of the namespaces' state on the server. */

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { InstanceReport } from "../releases/records/release-records.ts";
 import { toEntries } from "../releases/values/stored-values.ts";
-import type { KeptSettings, Rejection } from "./settings-file.ts";
+import type { KeptSettings } from "./settings-file.ts";
 
 /** The values of each namespace, and the releases that they come from. */
 export type SettingsContent = Pick<KeptSettings, "layers" | "releases" | "secrets" | "schemas">;
@@ -45,12 +45,6 @@ export interface SettingsLoader<T> {
 /** The cause of a loader's error if the content must not be loaded again, as after `Settings.reject`. */
 export class LastingRejection extends Error {
   override readonly name = "LastingRejection" as const;
-  readonly code: Rejection["code"];
-
-  constructor(reason: string, code?: Rejection["code"]) {
-    super(reason);
-    this.code = code;
-  }
 }
 
 /** The cause of a loader's error if it has abandoned the content for a later assignment. The content is not rejected. */

@@ -174,15 +174,7 @@ export class Settings<T> {
    */
   reject(reason: string): void {
     checker.check({ reason }, { reason: is.string });
-    this.rejectWith(new LastingRejection(reason));
-  }
-
-  /**
-   * Like `reject`, with an error code. It is for `dt config`, and can change in any release.
-   * @internal
-   */
-  rejectWith({ message: reason, code }: LastingRejection): void {
-    this.#rejection = { hash: this.#hash(this.#content), reason, code };
+    this.#rejection = { hash: this.#hash(this.#content), reason };
     void this.#load();
   }
 
@@ -317,8 +309,7 @@ export class Settings<T> {
     let value: T;
     try {
       if (rejection !== null && rejection.hash === this.#hash(content)) {
-        const { code = "DT_KV_SETTINGS_INVALID", reason } = rejection;
-        throw new KvError({ code, problems: [reason] });
+        throw new KvError({ code: "DT_KV_SETTINGS_INVALID", problems: [rejection.reason] });
       }
       const isTrial = this.#current === null && this.#kept !== null && !isSame(this.#kept, content);
       const superseded = this.#superseded.promise;
@@ -373,7 +364,7 @@ export class Settings<T> {
   async #onFailure(problem: KvError, content: SettingsContent): Promise<void> {
     const hash = this.#hash(content);
     if (problem.cause instanceof LastingRejection) {
-      this.#rejection = { hash, reason: problem.cause.message, code: problem.cause.code };
+      this.#rejection = { hash, reason: problem.cause.message };
     }
     let mustRetry = this.#rejection?.hash !== hash;
     if (!mustRetry && this.#current !== null) {
@@ -463,8 +454,7 @@ export class Settings<T> {
       return;
     }
     const cause = this.problem ?? outage;
-    const isRejected =
-      cause?.code === "DT_KV_SETTINGS_INVALID" || cause?.code === "DT_KV_SETTINGS_UNHEALTHY";
+    const isRejected = cause?.code === "DT_KV_SETTINGS_INVALID";
     if (kept === null && isRejected) {
       throw cause;
     }

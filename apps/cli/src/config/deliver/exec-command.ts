@@ -167,7 +167,7 @@ class Supervisor {
     const problem =
       (await this.#health?.untilUnhealthy(this.#variables, wave, this.#monitoring.signal)) ?? null;
     if (problem !== null && !this.#isStopping) {
-      reject(new LastingRejection(problem, "DT_KV_SETTINGS_UNHEALTHY"));
+      reject(new LastingRejection(problem));
     }
   }
 
@@ -278,7 +278,7 @@ class Supervisor {
       const health = isRevert ? null : this.#health?.untilHealthy(variables, checking.signal);
       const result = await (health ? Promise.race([running.exit, health]) : null);
       if (typeof result === "string") {
-        throw new LastingRejection(result, "DT_KV_SETTINGS_UNHEALTHY");
+        throw new LastingRejection(result);
       }
       return result ?? uptime;
     };

@@ -5,7 +5,7 @@ import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { ignore } from "@dt/codec/internal";
 import { KvClient, KvError, Settings, type Instance, type StoredValues } from "@dt/kv";
 import {
-  LastingRejection,
+  type LastingRejection,
   mergeValues,
   type Loading,
   type SettingsContent,
@@ -86,7 +86,7 @@ export async function followRelease(
       if (isDone) {
         throw new Error("the instance is stopping");
       }
-      return follower.apply(loaded, loading, (why) => settings.rejectWith(why));
+      return follower.apply(loaded, loading, (why) => settings.reject(why.message));
     });
     applying = applied.catch(ignore);
     await applied.catch((error: unknown) => Promise.reject(rejection(error)));
@@ -151,7 +151,7 @@ export function instanceOf({ id, label, address }: InstanceOptions): Partial<Ins
 }
 
 function rejection(cause: unknown): KvError {
-  const code = (cause instanceof LastingRejection && cause.code) || "DT_KV_SETTINGS_INVALID";
+  const code = "DT_KV_SETTINGS_INVALID";
   return cause instanceof KvError
     ? cause
     : new KvError({ code, problems: [messageOf(cause)] }, { cause });
