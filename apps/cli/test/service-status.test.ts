@@ -16,6 +16,7 @@ test("cluster status and cluster groups name a replica of a service that differs
   const start = (nodeId: number) => {
     const service = defineService({
       name: "list",
+      ignoreDivergence: false,
       state: (): boolean[] => [],
       methods: ({ write }) => ({ add: write((list) => void list.push(nodeId === 2)) }),
     });

@@ -4,7 +4,7 @@ import { RAW } from "@dt/rpc/internal";
 
 /** A statement violated a constraint. */
 export const CONSTRAINT = "DT_SERVICE_CONSTRAINT";
-/** In a node's log: its replica got another result than the leader, and has stopped. The message says how to continue. */
+/** In a node's log: its replica got another result than the leader. It has stopped, unless the service ignores divergence. The message says how to continue. */
 export const DIVERGED = "DT_SERVICE_DIVERGED";
 /** The method threw another error. The server logs it. State in memory may have changed. */
 export const FAILED = "DT_SERVICE_FAILED";

@@ -27,6 +27,7 @@ function wallet(
   return defineService({
     name: "wallet",
     state: (): Wallet => ({ balance: 100 }),
+    ignoreDivergence: false,
     ...options,
     methods: ({ write, read }) => ({ pay: pay(write), balance: read(({ balance }) => balance) }),
   });
@@ -43,6 +44,37 @@ const untilChecked = (cluster: Cluster, nodeId: number) =>
   });
 
 describe("state in memory", () => {
+  test("reports results that differ, and by default keeps its quorum", async () => {
+    let runs = 0;
+    const Counter = defineService({
+      name: "counter",
+      state: () => ({}),
+      methods: ({ write }) => ({ next: write(() => ++runs) }),
+    });
+    const cluster = await Cluster.start(Counter, 3);
+    const client = await cluster.connect(Counter);
+    const first = await client.next();
+    await until(
+      "the reports of two replicas",
+      () =>
+        [1, 2, 3].filter((id) => cluster.logOf(id).includes("ignoring a divergence")).length >= 2,
+    );
+    expect(await client.next()).toBeGreaterThan(first);
+  });
+
+  test("stops by default once a write has a version", async () => {
+    const Versioned = defineService({
+      name: "versioned",
+      state: () => ({}),
+      methods: ({ write }) => ({ draw: write(() => Math.random(), { version: 1 }) }),
+    });
+    const cluster = await Cluster.start(Versioned, 3);
+    await (await cluster.connect(Versioned)).draw();
+    await expect
+      .poll(() => [1, 2, 3].map((id) => cluster.logOf(id)).join())
+      .toContain("To continue with this replica's state");
+  });
+
   test("keeps its past when a write changes across a clean restart", async () => {
     const cluster = await Cluster.start(withFee(1), 1);
     const client = await cluster.connect(withFee(1));
@@ -207,6 +239,7 @@ describe("state in memory", () => {
   test("that differs from the majority neither leads nor serves, also after a restart, and the status names it", async () => {
     const Line = defineService({
       name: "line",
+      ignoreDivergence: false,
       state: () => [] as string[],
       methods: ({ write, read }) => ({
         join: write(z.string(), (line, name) => line.push(name)),

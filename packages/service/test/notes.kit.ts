@@ -37,5 +37,11 @@ export function notes(log: "effects" | "inputs", migrations: readonly string[], 
   });
   return log === "effects"
     ? defineService({ name: "notes", database: "sqlite", migrations, methods })
-    : defineService({ name: "notes", state: "sqlite", migrations, methods });
+    : defineService({
+        name: "notes",
+        state: "sqlite",
+        ignoreDivergence: false,
+        migrations,
+        methods,
+      });
 }

@@ -2,7 +2,7 @@ import { isAsyncFunction, isGeneratorFunction } from "node:util/types";
 import { is, isRecord, isStandardSchema } from "@dt/codec/internal";
 import { checker } from "../errors.ts";
 import { inspectState } from "../memory/inspect-state.ts";
-import type { SqliteDatabase } from "../sqlite/database.ts";
+import type { Database, SqliteDatabase } from "../sqlite/database.ts";
 import { commandOf, describeCommand, FIRST_GROUP } from "./description.ts";
 import type { IfNoField, Mistake } from "./mistakes.ts";
 import type {
@@ -81,16 +81,10 @@ type NoSuchField<M extends Methods, Key extends string> = [IfNoField<Key, Inputs
   ? ReplicatedService<M>
   : Mistake<"shardBy must name a field of a method's input">;
 
-/** Reports a misspelt `shardBy` at compile time. @hidden */
+/** Reports a misspelt `shardBy` at compile time. With `state`, released programs may name an unused field. @hidden */
 export function defineService<M extends Methods, const Key extends string, _Mistaken>(
   options: Omit<ReplicatedOptions<SqliteDatabase, M>, "methods" | "shardBy"> &
-    Misspelt<SqliteDatabase, M, Key> &
-    ({ readonly database: "sqlite" } | { readonly state: "sqlite" }),
-): NoSuchField<M, Key>;
-/** Reports a misspelt `shardBy` at compile time. @hidden */
-export function defineService<State extends object, M extends Methods, const Key extends string>(
-  options: Omit<ReplicatedOptions<State, M>, "methods" | "shardBy"> &
-    Misspelt<State, M, Key> & { readonly state: () => State },
+    Misspelt<SqliteDatabase, M, Key> & { readonly database: "sqlite" },
 ): NoSuchField<M, Key>;
 /**
  * Defines a replicated service whose state is a SQLite database. `migrations` create its tables. A write runs on the leader, and
@@ -101,7 +95,7 @@ export function defineService<M extends Methods>(
 ): ReplicatedService<M>;
 /** The earlier form of `database`. The log carries each write's input, and the write runs on every replica. */
 export function defineService<M extends Methods>(
-  options: ReplicatedOptions<SqliteDatabase, M> & { readonly state: "sqlite" },
+  options: ReplicatedOptions<Database, M> & { readonly state: "sqlite" },
 ): ReplicatedService<M>;
 /**
  * Defines a replicated service whose state is in memory. `state` creates the initial state, which must be equal on all nodes and

@@ -1,9 +1,9 @@
 import { expect, expectTypeOf, test } from "vitest";
 import * as z from "zod";
 import type { connect, ServiceClient } from "../client/connect.ts";
-import type { Database, SqlValue } from "../sqlite/database.ts";
+import type { Database, SqliteDatabase, SqlValue } from "../sqlite/database.ts";
 import { defineService } from "./define-service.ts";
-import type { Methods, ReplicatedService, Schema, StateBuilders } from "./service.ts";
+import type { Method, Methods, ReplicatedService, Schema, StateBuilders } from "./service.ts";
 
 const state = () => new Map<string, number>();
 const Keyed = z.object({ account: z.string() });
@@ -16,15 +16,13 @@ test("a method that always fails does not compile", () => {
     all: read(() => new Map<string, number>()),
     // @ts-expect-error A date in a row.
     rows: read(z.int(), (_, id) => [{ id, at: new Date(0) }]),
-    // @ts-expect-error A bigint or null.
-    large: write(z.boolean(), (_, isSet) => (isSet ? 1n : null)),
   });
   expect(() => defineService({ name: "shop", state, methods })).toThrow("must be synchronous");
 });
 
-test("a misspelt shardBy does not compile", () => {
+test("a misspelt shardBy does not compile with database", () => {
   const services: ReplicatedService[] = [
-    // @ts-expect-error No input has this field.
+    // Its callers may pass the option `shard`.
     defineService({
       name: "a",
       state,
@@ -97,4 +95,34 @@ test("definitions that can run correctly compile, and keep their types", () => {
   });
   const services: ReplicatedService[] = [generic(z.int(), 1), wrap(() => ({})), concrete, scalars];
   expect([services.length, pair]).toEqual([4, ["a", 1]]);
+});
+
+test("a result that is JSON only if it is null compiles, except with database", () => {
+  const at = null as Date | null;
+  const strict = ({ read }: StateBuilders<SqliteDatabase>): Methods => ({
+    // @ts-expect-error A date or null.
+    last: read(() => at),
+  });
+  const services: ReplicatedService[] = [
+    defineService({ name: "a", database: "sqlite", methods: strict }),
+    defineService({ name: "a", state, methods: ({ read }) => ({ last: read(() => at) }) }),
+    defineService({
+      name: "a",
+      state: "sqlite",
+      methods: ({ read }) => ({ last: read(() => ({ at })) }),
+    }),
+  ];
+  expect(services).toHaveLength(3);
+});
+
+test.for(["read", "write"])("a condition can choose %s as the builder", (kind) => {
+  const { methods } = defineService({
+    name: "a",
+    state,
+    methods: ({ read, write }) => ({
+      has: (kind === "read" ? read : write)(Keyed, (map, { account }) => map.has(account)),
+    }),
+  });
+  expectTypeOf(methods.has).toExtend<Method<{ account: string }, boolean>>();
+  expect(methods.has.kind).toBe(kind);
 });

@@ -19,37 +19,47 @@ type NeverJson =
   | PromiseLike<unknown>
   | ((...args: never[]) => unknown);
 
-/** True if no value of this type is JSON, apart from null and undefined. The first four levels are examined. */
-type IsNotJson<T, Depth extends unknown[] = []> =
+/** True if no value of this type is JSON, apart from `Ignored`. The first four levels are examined. */
+type IsNotJson<T, Ignored, Depth extends unknown[] = []> =
   IsUnknown<T> extends true
     ? false
     : [NonNullable<T>] extends [never]
       ? false
-      : false extends IsMemberNotJson<NonNullable<T>, Depth>
+      : false extends IsMemberNotJson<Exclude<T, Ignored>, Ignored, Depth>
         ? false
         : true;
 
-type IsMemberNotJson<T, Depth extends unknown[]> = T extends string | number | boolean
+type IsMemberNotJson<T, Ignored, Depth extends unknown[]> = T extends
+  | string
+  | number
+  | boolean
+  | null
+  | undefined
   ? false
   : T extends NeverJson
     ? true
     : Depth["length"] extends 4
       ? false
       : T extends readonly (infer Item)[]
-        ? IsNotJson<Item, [...Depth, 0]>
-        : true extends { [Key in keyof T]: IsPropertyNotJson<T, Key, Depth> }[keyof T]
+        ? IsNotJson<Item, Ignored, [...Depth, 0]>
+        : true extends { [Key in keyof T]: IsPropertyNotJson<T, Key, Ignored, Depth> }[keyof T]
           ? true
           : false;
 
 /** An optional property may always be absent. */
-type IsPropertyNotJson<T, Key extends keyof T, Depth extends unknown[]> = Key extends symbol
+type IsPropertyNotJson<
+  T,
+  Key extends keyof T,
+  Ignored,
+  Depth extends unknown[],
+> = Key extends symbol
   ? false
   : undefined extends T[Key]
     ? false
-    : IsNotJson<T[Key], [...Depth, 0]>;
+    : IsNotJson<T[Key], Ignored, [...Depth, 0]>;
 
-/** `unknown` if a method with this result always fails, and `never` otherwise. */
-export type IfNotJson<Result> = IsNotJson<Result> extends true ? unknown : never;
+/** `unknown` if a method with this result fails for every value but `Ignored`, and `never` otherwise. */
+export type IfNotJson<Result, Ignored> = IsNotJson<Result, Ignored> extends true ? unknown : never;
 
 /** The fields of an input. An input of unknown type may have any. */
 type FieldsOf<Input> =

@@ -1,5 +1,6 @@
 import type { SchemaResult } from "@dt/codec/internal";
 import type { ServiceContext } from "@dt/rpc";
+import type { SqliteDatabase } from "../sqlite/database.ts";
 import type { IfNotJson, Mistake } from "./mistakes.ts";
 
 /** A schema of any library that implements Standard Schema, such as zod, valibot or ArkType. */
@@ -88,11 +89,15 @@ interface Builder<
 > {
   <Input, Output, Result, _Mistaken>(
     schema: Schema<Input, Output>,
-    run: (...args: [...Before, Output, Context]) => Result & IfNotJson<Sent<Before, Result>>,
+    run: (
+      ...args: [...Before, Output, Context]
+    ) => Result & IfNotJson<Sent<Before, Result>, Ignored<Before>>,
     options?: Options,
   ): NotJson<Input, Result, Kind>;
   <Result, _Mistaken>(
-    run: (...args: [...Before, undefined, Context]) => Result & IfNotJson<Sent<Before, Result>>,
+    run: (
+      ...args: [...Before, undefined, Context]
+    ) => Result & IfNotJson<Sent<Before, Result>, Ignored<Before>>,
     options?: Options,
   ): NotJson<undefined, Result, Kind>;
   // It precedes the form with a schema, which would take the options for `run` and leave the parameter of `dueAt` without a type.
@@ -107,6 +112,21 @@ interface Builder<
     options?: Options,
   ): Method<Input, Result, Kind>;
 }
+
+/** `Date | null` is a mistake only with `database`. In a released program, it may always be null. */
+type Ignored<Before> = Before extends [SqliteDatabase] ? null | undefined : never;
+
+/**
+ * It includes the type of `read`, so that `(condition ? read : write)(...)` compiles. No call reaches the later overloads. The last
+ * one is repeated, because the compiler explains an error with it.
+ */
+type WriteBuilder<State> = Builder<"write", [State], WriteContext, WriteOptions<State>> &
+  Builder<"read", [State], ReadContext> &
+  (<Input, Output, Result, _Repeated = never>(
+    schema: Schema<Input, Output>,
+    run: (state: State, input: Output, context: WriteContext) => Result,
+    options?: WriteOptions<State>,
+  ) => Method<Input, Result, "write">);
 
 /** Only a method without state is awaited. */
 type Sent<Before, Result> = Before extends [] ? Awaited<Result> : Result;
@@ -123,7 +143,7 @@ export interface StateBuilders<State> {
    * With `state`, it runs once on every replica, so it must be deterministic. State in memory has no rollback, so the method must
    * throw before it changes anything.
    */
-  readonly write: Builder<"write", [State], WriteContext, WriteOptions<State>>;
+  readonly write: WriteBuilder<State>;
   /** A synchronous method that runs on one replica and must not change the state. A client can also watch its result. */
   readonly read: Builder<"read", [State], ReadContext>;
 }
@@ -159,7 +179,8 @@ export interface ReplicatedOptions<State, M extends Methods> {
   readonly groupId?: number | undefined;
   /**
    * Keeps a replica running and leading although it differs from the others. It only logs the difference, so acknowledged writes
-   * may be lost. Set it to start a service whose replicas have stopped with DT_SERVICE_DIVERGED, and remove it afterwards. Default false.
+   * may be lost. Set it to start a service whose replicas have stopped with DT_SERVICE_DIVERGED, and undo that afterwards.
+   * Default: false with `database` or if a write has a `version`, and true otherwise.
    */
   readonly ignoreDivergence?: boolean | undefined;
 }
@@ -187,3 +208,15 @@ export interface ReplicatedService<M extends Methods = Methods> {
 
 /** Any result of `defineService`. */
 export type Service<M extends Methods = Methods> = RpcService<M> | ReplicatedService<M>;
+
+/** A definition that 0.3.0 accepted keeps running, because its replicas may differ harmlessly, as in a result of `Date.now()`. */
+export function ignoresDivergence({
+  ignoreDivergence,
+  database,
+  methods,
+}: ReplicatedService): boolean {
+  return (
+    ignoreDivergence ??
+    (database === undefined && Object.values(methods).every(({ version }) => version === undefined))
+  );
+}

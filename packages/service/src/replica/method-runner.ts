@@ -1,7 +1,7 @@
 // Hot path: per write. Bench: apps/bench service.
 import type { Logger } from "@dt/raft";
 import type { ServiceError } from "@dt/rpc";
-import type { ReplicatedService } from "../definition/service.ts";
+import { ignoresDivergence, type ReplicatedService } from "../definition/service.ts";
 import { encodeValue } from "../definition/values.ts";
 import { asRejection, isUnexpected, type MethodError, Rejection, UNAVAILABLE } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
@@ -91,12 +91,15 @@ export class MethodRunner {
 
   /** Throws `err`, which stops the replica, unless the service ignores divergence. */
   stop(err: MethodError): void {
-    if (this.#service.ignoreDivergence !== true) {
+    if (!ignoresDivergence(this.#service)) {
       throw err;
     }
     if (!this.#hasIgnored) {
       this.#hasIgnored = true;
-      this.#logger.error({ service: this.#service.name, err }, "ignoring a divergence");
+      this.#logger.error(
+        { service: this.#service.name, err },
+        "ignoring a divergence, which can lose acknowledged writes; set ignoreDivergence to false to stop instead",
+      );
     }
   }
 

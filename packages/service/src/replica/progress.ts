@@ -1,4 +1,4 @@
-import type { ReplicatedService } from "../definition/service.ts";
+import { ignoresDivergence, type ReplicatedService } from "../definition/service.ts";
 import { DIVERGED, MethodError, VERSION } from "../errors.ts";
 import {
   capabilitiesOf,
@@ -122,8 +122,10 @@ export class Progress {
   /** `remedy` is the way out that loses nothing. */
   diverged(what: string, remedy: string, cause?: unknown): MethodError {
     const message =
-      `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}. ` +
-      "To continue with this replica's state instead, set ignoreDivergence in defineService";
+      `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}` +
+      (ignoresDivergence(this.#service)
+        ? ""
+        : ". To continue with this replica's state instead, set ignoreDivergence in defineService");
     return new MethodError(DIVERGED, message, { cause, mayHaveExecuted: true });
   }
 

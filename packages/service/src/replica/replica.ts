@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger, StateMachine } from "@dt/raft";
-import type { ReplicatedService } from "../definition/service.ts";
+import { ignoresDivergence, type ReplicatedService } from "../definition/service.ts";
 import { MemoryBackend } from "../memory/memory-backend.ts";
 import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
 import type { Backend, Storage } from "./backend.ts";
@@ -44,7 +44,7 @@ export class Replica {
     this.#outvotedFile = directory === null ? null : join(directory, OUTVOTED_FILE);
     if (
       this.#outvotedFile !== null &&
-      service.ignoreDivergence !== true &&
+      !ignoresDivergence(service) &&
       existsSync(this.#outvotedFile)
     ) {
       this.outvotedIndex = Number(readFileSync(this.#outvotedFile, "utf8")) || 1;
@@ -90,7 +90,7 @@ export class Replica {
   }
 
   #onOutvoted(index: number): void {
-    if (this.outvotedIndex > 0 || this.service.ignoreDivergence === true) {
+    if (this.outvotedIndex > 0 || ignoresDivergence(this.service)) {
       return;
     }
     this.outvotedIndex = index;

@@ -62,7 +62,10 @@ export class SimulatedReplicas {
 
   open(deploy: number, directory: string | null): StateMachine {
     const logger = this.#loggerOf(deploy);
-    const replica = new Replica(this.#versions[deploy] as ReplicatedService, 0, directory, logger);
+    const version = this.#versions[deploy] as ReplicatedService;
+    // A replica that ignores a divergence adopts the leader's checksum, which would hide the fault.
+    const ignoreDivergence = version.ignoreDivergence ?? false;
+    const replica = new Replica({ ...version, ignoreDivergence }, 0, directory, logger);
     if (replica.backend instanceof MemoryBackend) {
       replica.backend.isStrict = true;
     }
