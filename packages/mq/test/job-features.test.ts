@@ -3,11 +3,19 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from "vitest";
 import { startBroker } from "../src/broker/index.ts";
 import { reasonOf } from "../src/client/worker/failure-reason.ts";
 import { DeadJobIndex } from "../src/client/queue/dead-job-index.ts";
-import { connect, UnrecoverableError, type JobState, type WorkerOptions } from "../src/index.ts";
+import {
+  connect,
+  UnrecoverableError,
+  type AnyJobState,
+  type JobPage,
+  type JobState,
+  type TypedJobInfo,
+  type WorkerOptions,
+} from "../src/index.ts";
 import { GROUP, HOUR_MS, LEASE_MS, pass, startQueue } from "./queue-kit.ts";
 
 vi.setConfig({ testTimeout: 180_000 });
@@ -34,8 +42,8 @@ async function start(dataDir: string = mkdtempSync(join(tmpdir(), "dt-jobs-"))) 
     void worker.run(handler, { concurrency: 10 });
     return worker;
   };
-  const untilState = (id: string, state: JobState) =>
-    expect.poll(async () => (await queue.get(id))?.state, SLOW).toBe(state);
+  const untilState = (id: string, state: AnyJobState) =>
+    expect.poll(async () => (await queue.getAny(id))?.state, SLOW).toBe(state);
   return { broker, mq, topic, queue, errors, work, untilState };
 }
 
@@ -44,6 +52,20 @@ function named(id: string) {
 }
 
 describe("a queue that keeps finished jobs", () => {
+  it("shows them only to a caller that asks for them", async () => {
+    const { queue, untilState } = await start();
+    await queue.configure({ keepFinishedMs: HOUR_MS });
+    const job = await queue.send("late", named("a"));
+    await queue.remove("a");
+    await untilState("a", "canceled");
+    expect([await queue.get("a"), await queue.get(job)]).toEqual([null, null]);
+    expectTypeOf<JobState>().toEqualTypeOf<
+      "waiting" | "delayed" | "running" | "retrying" | "dead"
+    >();
+    expectTypeOf(await queue.get("a")).toEqualTypeOf<TypedJobInfo<string> | null>();
+    expectTypeOf(await queue.list("dead")).toEqualTypeOf<JobPage<TypedJobInfo<string>>>();
+  });
+
   it("finds a job by its id in every state, also after a restart", async () => {
     const { broker, mq, queue, work, untilState } = await start();
     await queue.configure({ keepFinishedMs: HOUR_MS });
@@ -67,7 +89,7 @@ describe("a queue that keeps finished jobs", () => {
 
     const again = await start(broker.dataDir);
     const [a, b, c, none] = await Promise.all(
-      ["a", "b", "c", "x"].map((id) => again.queue.get(id)),
+      ["a", "b", "c", "x"].map((id) => again.queue.getAny(id)),
     );
     expect([a, b, c, none]).toMatchObject([
       {
@@ -82,7 +104,7 @@ describe("a queue that keeps finished jobs", () => {
       { state: "canceled", tries: 0 },
       null,
     ]);
-    expect(await again.queue.get({ partition: 0, offset: 0 })).toMatchObject({ id: "a" });
+    expect(await again.queue.getAny({ partition: 0, offset: 0 })).toMatchObject({ id: "a" });
     expect([await again.queue.retry(b!), await again.queue.retry(b!)]).toEqual([true, false]);
     const order: string[] = [];
     again.work(({ value }) => void order.push(value));
@@ -105,7 +127,7 @@ describe("a queue that keeps finished jobs", () => {
     const listed: string[] = [];
     let cursor: string | null = null;
     do {
-      const page: Awaited<ReturnType<typeof queue.list>> = await queue.list("completed", {
+      const page = await queue.listAny("completed", {
         limit: 7,
         cursor,
       });
@@ -113,11 +135,11 @@ describe("a queue that keeps finished jobs", () => {
       ({ cursor } = page);
     } while (cursor !== null);
     expect(listed).toEqual(ended.toReversed());
-    expect((await queue.list("failed")).jobs).toEqual([]);
+    expect((await queue.listAny("failed")).jobs).toEqual([]);
     pass(HOUR_MS - 1000);
-    expect((await queue.list("completed")).jobs).toHaveLength(3);
+    expect((await queue.listAny("completed")).jobs).toHaveLength(3);
     await queue.configure({ keepFinishedMs: null });
-    expect((await queue.list("completed")).jobs).toEqual([]);
+    expect((await queue.listAny("completed")).jobs).toEqual([]);
   });
 });
 
@@ -135,8 +157,10 @@ describe("the options of a job", () => {
     await untilState("capped", "failed");
     await untilState("slow", "failed");
     await untilState("plain", "retrying");
-    expect(await queue.get("capped")).toMatchObject({ tries: 30, lastError: "no" });
-    expect(await queue.get("slow")).toMatchObject({ lastError: "the job timed out after 10 ms" });
+    expect(await queue.getAny("capped")).toMatchObject({ tries: 30, lastError: "no" });
+    expect(await queue.getAny("slow")).toMatchObject({
+      lastError: "the job timed out after 10 ms",
+    });
   });
 
   it("set a time to run at, and are checked", async () => {

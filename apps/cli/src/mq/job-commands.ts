@@ -67,7 +67,9 @@ async function getJob(
 ): Promise<void> {
   const job = await withMq(context, options, true, async (mq) => {
     await checkQueue(mq, topic, options.queue);
-    return (await mq.findJob(topic, options.queue, id)) ?? mq.queue(topic, options.queue).get(id);
+    return (
+      (await mq.findJob(topic, options.queue, id)) ?? mq.queue(topic, options.queue).getAny(id)
+    );
   });
   if (job === null) {
     throw noJob(`the queue has no unfinished job with the id ${JSON.stringify(id)}`);

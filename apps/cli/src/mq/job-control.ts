@@ -1,4 +1,4 @@
-import type { JobQueue, JobRef, JobState, QueueSendOptions } from "@dt/mq";
+import type { JobQueue, JobRef, AnyJobState, QueueSendOptions } from "@dt/mq";
 import { formatJobRef, MqConnection, parseJobRef } from "@dt/mq/internal";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { parsePause } from "../amount.ts";
@@ -26,7 +26,7 @@ interface AddOptions
 }
 
 interface ListOptions extends JobOptions {
-  readonly state: JobState;
+  readonly state: AnyJobState;
   readonly count: number;
   readonly cursor?: string;
 }
@@ -207,7 +207,7 @@ async function listJobs(context: CliContext, topic: string, options: ListOptions
     await checkQueue(mq, topic, options.queue);
     return mq
       .queue(topic, options.queue)
-      .list(options.state, { limit: options.count, cursor: options.cursor });
+      .listAny(options.state, { limit: options.count, cursor: options.cursor });
   });
   if (options.output === "json") {
     const listed = jobs.map((job) => ({

@@ -48,7 +48,7 @@ export interface QueueSettings {
   /** How long the result of a job is kept. Default one hour. */
   readonly resultRetentionMs: number;
   /**
-   * How long `get` and `list` show a job after it has finished. Its result is kept at least as long. A partition keeps
+   * How long `getAny` and `listAny` show a job after it has finished. Its result is kept at least as long. A partition keeps
    * about 200,000 finished jobs of a queue, and only while the topic has their messages. It requires feature level 4.
    * Default: none are kept, as with null.
    *

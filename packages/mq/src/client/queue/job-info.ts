@@ -5,11 +5,11 @@ import type { Delivery } from "../../delivery.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { DeadLetter } from "../worker/dead-letter.ts";
 
-/**
- * A job is `waiting` from its due time until a worker takes it, and `dead` while it is in the dead-letter topic. A queue with
- * `keepFinishedMs` also shows the jobs that are `completed`, `failed` or `canceled`. A dead job is `failed` too.
- */
-export type JobState = JobStatus["state"] | "dead" | FinishedState;
+/** A job is `waiting` from its due time until a worker takes it, and `dead` while it is in the dead-letter topic. */
+export type JobState = JobStatus["state"] | "dead";
+
+/** A queue with `keepFinishedMs` also has jobs that are `completed`, `failed` or `canceled`. A dead job is `failed` too. */
+export type AnyJobState = JobState | FinishedState;
 
 /** Identifies a job by the position of its message. It is plain JSON, so another process can use it. */
 export interface JobRef extends Delivery {
@@ -17,7 +17,7 @@ export interface JobRef extends Delivery {
   readonly deadLetter?: Delivery | undefined;
 }
 
-/** A job and its state. */
+/** A job that is unfinished or dead. */
 export interface JobInfo extends JobRef {
   readonly state: JobState;
   /** A dead job that was sent without an id has a generated one. */
@@ -31,6 +31,13 @@ export interface JobInfo extends JobRef {
   readonly lastError: string | null;
   /** The last value that a handler has passed to `job.progress`, or null. */
   readonly progress: unknown;
+  /** For a dead job, its message in the dead-letter topic. */
+  readonly message: ReceivedMessage;
+}
+
+/** A job that may have finished. */
+export type AnyJobInfo<Info extends JobInfo = JobInfo> = Omit<Info, "state"> & {
+  readonly state: AnyJobState;
   /** What the handler of a completed job has returned, if the job was sent with `keepResult`. */
   readonly result?: unknown;
   /**
@@ -38,11 +45,9 @@ export interface JobInfo extends JobRef {
    * It is missing if the partition's leader changed in between.
    */
   readonly durationMs?: number;
-  /** For a dead job, its message in the dead-letter topic. */
-  readonly message: ReceivedMessage;
-}
+};
 
-export function listedInfo(job: ListedJob, message: ReceivedMessage): JobInfo {
+export function listedInfo(job: ListedJob, message: ReceivedMessage): AnyJobInfo {
   const { state, tries, dueMs, lastError } = job;
   const { partition, offset, headers } = message;
   return {

@@ -30,6 +30,8 @@ import {
   deadInfo,
   parseNote,
   listedInfo,
+  type AnyJobInfo,
+  type AnyJobState,
   type JobInfo,
   type JobRef,
   type JobState,
@@ -125,7 +127,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   readonly #calls: QueueCalls;
   readonly #history: JobHistory;
   readonly #deadLetterTopic: string | null;
-  readonly #complete: (job: JobInfo) => Info | Promise<Info>;
+  readonly #complete: (job: AnyJobInfo) => AnyJobInfo<Info> | Promise<AnyJobInfo<Info>>;
 
   /** The check of the name that all calls of `result` share. */
   #checked: Promise<unknown> | null = null;
@@ -133,7 +135,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   constructor(
     parts: QueueParts,
     options: QueueOptions,
-    complete: (job: JobInfo) => Info | Promise<Info>,
+    complete: (job: AnyJobInfo) => AnyJobInfo<Info> | Promise<AnyJobInfo<Info>>,
   ) {
     const { topic, queue } = parts.calls;
     this.topic = topic;
@@ -188,6 +190,16 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** Returns a page of the jobs in a state. It is no snapshot: jobs change their state while it is read. */
   async list(state: JobState, options: ListJobsOptions = {}): Promise<JobPage<Info>> {
+    checker.check({ state }, { state: is.oneOf(...JOB_STATES, "dead") });
+    return (await this.listAny(state, options)) as JobPage<Info>;
+  }
+
+  // It is no overload, because a loop that passes one result to the next call of an overloaded method does not compile (TS7022).
+  /** Like `list`, but also for the finished jobs of a queue with `keepFinishedMs`. */
+  async listAny(
+    state: AnyJobState,
+    options: ListJobsOptions = {},
+  ): Promise<JobPage<AnyJobInfo<Info>>> {
     checker.check({ state }, { state: is.oneOf(...JOB_STATES, "dead", ...FINISHED_STATES) });
     const defaults = { limit: 100, cursor: null as string | null };
     const { limit, cursor } = resolveOptions(options, defaults, LIST_RULES);
@@ -199,14 +211,14 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   async #listInOrder(
-    state: Exclude<JobState, FinishedState>,
+    state: JobState,
     limit: number,
     cursor: string | null,
-  ): Promise<JobPage> {
+  ): Promise<JobPage<AnyJobInfo>> {
     let [partition = 0, offset = 0] = cursor?.split("/").map(Number) ?? [];
     const topic = state === "dead" ? await this.#findDeadLetterTopic() : this.topic;
     const { length } = topic === null ? [] : await this.#calls.groupIds(topic);
-    const jobs: JobInfo[] = [];
+    const jobs: AnyJobInfo[] = [];
     while (topic !== null && partition < length && jobs.length < limit) {
       const left = limit - jobs.length;
       const page = await (state === "dead"
@@ -223,10 +235,17 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   /**
-   * Returns an unfinished job, or else a finished one that the queue keeps. With `deadLetter`, it returns a dead job. Returns null if
+   * Returns an unfinished job. With `deadLetter`, it returns a dead job. Returns null if
    * there is none. Of several unfinished jobs with an id, it returns the oldest.
    */
   async get(job: JobRef | string): Promise<Info | null> {
+    const ref = await this.#refOf(job);
+    const found = ref === null ? null : await this.#find(ref);
+    return found && ((await this.#complete(found)) as Info);
+  }
+
+  /** Like `get`, but returns a finished job if there is no unfinished one. That needs the setting `keepFinishedMs`. */
+  async getAny(job: JobRef | string): Promise<AnyJobInfo<Info> | null> {
     const ref = await this.#refOf(job);
     const isDead = ref?.deadLetter !== undefined;
     let found = ref === null ? null : await this.#find(ref);
@@ -421,7 +440,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     return job;
   }
 
-  async #find({ partition, offset, deadLetter }: JobRef): Promise<JobInfo | null> {
+  async #find({ partition, offset, deadLetter }: JobRef): Promise<AnyJobInfo | null> {
     if (deadLetter === undefined) {
       const span = { states: JOB_STATES, offset, endOffset: offset + 1 };
       return (await this.#listUnfinished(partition, span, 1)).jobs[0] ?? null;
@@ -450,7 +469,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     };
   }
 
-  #toInfo(partition: number, job: ListedJob): JobInfo {
+  #toInfo(partition: number, job: ListedJob): AnyJobInfo {
     const source = { topic: this.topic, partition };
     const [message] = new MessageReader(source, job.batch, job.offset, this.#parts.codecs).next();
     if (message === undefined) {
@@ -460,7 +479,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   async #listDead(topic: string, span: DeadLetterFilter, limit: number): Promise<PartitionPage> {
-    const jobs: JobInfo[] = [];
+    const jobs: AnyJobInfo[] = [];
     const filter = { ...span, fromTopic: this.topic, queue: this.name };
     for await (const letter of this.#parts.deadLetters.list(topic, filter)) {
       if (jobs.push(deadInfo(letter)) === limit) {
@@ -472,7 +491,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 }
 
 interface PartitionPage {
-  readonly jobs: readonly JobInfo[];
+  readonly jobs: readonly AnyJobInfo[];
   readonly nextOffset: number | null;
 }
 
@@ -480,7 +499,7 @@ function spanOf({ partition, offset }: Delivery): DeadLetterFilter {
   return { partition, startOffset: offset, endOffset: offset + 1 };
 }
 
-function isFinished(state: JobState): state is FinishedState {
+function isFinished(state: AnyJobState): state is FinishedState {
   return FINISHED_STATES.some((each) => each === state);
 }
 

@@ -1,6 +1,6 @@
 import { errorCode, within } from "@dt/cluster/internal";
 import type { JobSchedule, JobsOverview, JobsPage, ShownJob, WorkQueue } from "@dt/console/answers";
-import type { JobInfo, JobQueue, JobRef, MqClient } from "@dt/mq";
+import type { AnyJobInfo, JobQueue, JobRef, MqClient } from "@dt/mq";
 import { formatJobRef, parseJobRef } from "@dt/mq/internal";
 import { RpcError } from "@dt/rpc";
 import { HttpError } from "../../http-error.ts";
@@ -30,7 +30,7 @@ const HIDDEN_HEADER = /^(?:dead-letter-.*|deliver-(?:at|to)|message-id|dt-priori
 type TopicRight = "read" | "write" | "admin";
 
 interface Listed {
-  readonly jobs: readonly JobInfo[];
+  readonly jobs: readonly AnyJobInfo[];
   readonly cursor?: string | null;
   /** The number of jobs on all pages. */
   readonly count?: number;
@@ -84,13 +84,13 @@ async function showQueue(access: JobAccess, topic: string, given: Parameters): P
       : null;
   const list = async (): Promise<Listed | undefined> => {
     if (id !== null) {
-      return { jobs: [await queue?.get(id)].flatMap((job) => job ?? []) };
+      return { jobs: [await queue?.getAny(id)].flatMap((job) => job ?? []) };
     }
     if (state === "dead" && dead !== null && skip !== null) {
       return deadJobs.list(mq, { ...dead, find }, skip, SHOWN_JOBS);
     }
     const isEmpty = state !== "dead" && isExact && status[state] === 0;
-    return isEmpty ? undefined : queue?.list(state, { limit: SHOWN_JOBS, cursor });
+    return isEmpty ? undefined : queue?.listAny(state, { limit: SHOWN_JOBS, cursor });
   };
   // The list of dead jobs reports the error.
   const counted =
@@ -280,7 +280,7 @@ function jobOf(given: Parameters): JobRef {
   return job;
 }
 
-function show(job: JobInfo): ShownJob {
+function show(job: AnyJobInfo): ShownJob {
   const { id, state, priority, tries, dueMs, lastError, progress, message } = job;
   const { key, value, headers, timestampMs } = message;
   return {
