@@ -16,6 +16,7 @@ export function cartsService() {
   return defineService({
     name: "carts",
     groupId: CARTS_GROUP,
+    ignoreDivergence: false,
     state: () => ({ count: 0 }),
     methods: ({ write }) => ({
       /** Fails in one process only, so that its replica diverges. */
