@@ -66,7 +66,10 @@ export class SchemaLeader {
         await this.#transfer(id);
       }
     }
-    if (mustLeave || (!isServing && !isMajority(responses.length))) {
+    // A voter that is restarting may fit better, or complete the majority for a canary's migrations.
+    const hasHeardEnough =
+      own === Rank.canary ? responses.length === replicas.length : isMajority(responses.length);
+    if (mustLeave || (!isServing && !hasHeardEnough)) {
       throw context.retry();
     }
     if (own === Rank.older && !isServing) {
