@@ -67,9 +67,7 @@ export async function startServer(
   const config = http?.monitor.measured(given) ?? given;
   const endpoints = new Endpoints();
   let node: RunningNode<Broker & { readonly stores: LocalStores }> | null = null;
-  let rollouts: RolloutController | null = null;
   const close = async (): Promise<void> => {
-    rollouts?.close();
     http?.monitor.stopping();
     await endpoints.close();
     try {
@@ -96,7 +94,6 @@ export async function startServer(
           open.addKinds(registeredKinds(broker));
           const stores = new LocalStores(open);
           const controller = new RolloutController(open, logger);
-          rollouts = controller;
           const acl = new FreshAcl(open.guard, open.configGroup);
           http?.open(acl, open, stores, () => controller.metrics());
           return { ...broker, stores };

@@ -70,6 +70,7 @@ export { addAbandoned } from "./node/abandoned-nodes.ts";
 export { RESERVE_FILE, DiskGuard } from "./node/disk-guard.ts";
 export { DiskSpace, type Space } from "./node/disk-space.ts";
 export { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./node/group-limits.ts";
+export { LeaderTasks, type LeaderTerm } from "./node/leader-tasks.ts";
 export { NodeClient, ENDPOINTS_ROLE } from "./node/node-client.ts";
 export { dropCorruptEntries } from "./recovery/apply-recovery.ts";
 export { groupEntriesIn } from "./recovery/recovered-groups.ts";

@@ -11,14 +11,13 @@ const STEP_MS = 1000;
 const COUNT_MS = 5000;
 const STATUSES = ["current", "pending", "rejected"] as const;
 
-type Node = Pick<OpenNode, "client" | "configGroup" | "configState">;
+type Node = Pick<OpenNode, "client" | "configGroup" | "configState" | "leaderTasks">;
 
 /** Advances the rolling releases of all namespaces while this node leads the config group. */
 export class RolloutController {
   readonly #node: Node;
   readonly #logger: Logger;
   readonly #failures: RepeatLog;
-  readonly #timer: NodeJS.Timeout;
   #namespaces: LocalNamespace[] = [];
   /** The revision of `#namespaces`. A watch would be more exact, but it slows every write to the tree. */
   #revision = -1;
@@ -28,7 +27,6 @@ export class RolloutController {
   #instances: Value[] = [];
   /** Infinity while the instances are being counted. */
   #countedMs = -Infinity;
-  #isClosed = false;
 
   constructor(node: Node, logger: Logger) {
     this.#node = node;
@@ -36,7 +34,12 @@ export class RolloutController {
     this.#failures = new RepeatLog((facts, message) => logger.warn(facts, message), {
       message: "cannot check the instances of a namespace",
     });
-    this.#timer = setInterval(() => this.#tick(), STEP_MS).unref();
+    node.leaderTasks.add(async (term) => {
+      while (await term.sleep(STEP_MS)) {
+        this.#tick();
+      }
+      this.#drivers.clear();
+    });
   }
 
   /** Only the leader has samples. A scrape never waits for the cluster, so the instances are those of the previous one. */
@@ -51,14 +54,9 @@ export class RolloutController {
     ];
   }
 
-  close(): void {
-    this.#isClosed = true;
-    clearInterval(this.#timer);
-  }
-
   #led(): readonly LocalNamespace[] {
     const { configGroup, configState } = this.#node;
-    if (this.#isClosed || configGroup.status().role !== "leader") {
+    if (!configGroup.isLeader) {
       return [];
     }
     if (this.#revision !== configState.tree.revision) {
@@ -125,7 +123,7 @@ export class RolloutController {
   }
 
   #fail(namespace: string, error: unknown): void {
-    if (!this.#isClosed) {
+    if (this.#node.configGroup.isLeader) {
       this.#failures.note(namespace, { error, namespace });
     }
   }

@@ -24,6 +24,7 @@ import { encodeTxns, type ObservedWrite, observeWrites, type OnOutcome } from "@
 import { type Logger, type Proposal, RaftError, type RaftGroup } from "@dt/raft";
 import type { AuthIdentity, IncomingRequest, PeerInfo } from "@dt/rpc";
 import { nameOf } from "../acl/acl-guard.ts";
+import type { LeaderTasks } from "../node/leader-tasks.ts";
 import { onBehalfOf } from "../node/node-client.ts";
 import { isAutomatic, metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
 import { AUDIT, type AuditEvent, auditKey, type AuditRecord } from "./audit-record.ts";
@@ -56,6 +57,7 @@ export function callerOf(peer: PeerInfo, isMember: AuditParts["isMember"]): Call
 export interface AuditParts {
   readonly group: RaftGroup<KvResult>;
   readonly stateMachine: KvStateMachine;
+  readonly leaderTasks: LeaderTasks;
   readonly retentionMs: number;
   /** Whether an identity is a node's, which may act for the clients of its other ports. */
   readonly isMember: (identity: AuthIdentity) => boolean;
@@ -70,7 +72,6 @@ export class AuditTrail {
   readonly #parts: AuditParts;
   /** An entry that is proposed while a session call is handled would count as that call's. */
   readonly #outsideCalls = AsyncLocalStorage.snapshot();
-  readonly #timer: NodeJS.Timeout;
   /** The targets of each user's notes in this period. */
   readonly #noted = new Map<string, Set<string>>();
   #sequence = 0;
@@ -78,13 +79,12 @@ export class AuditTrail {
   /** Must be called before the commands of the trees are added. */
   constructor(parts: AuditParts) {
     this.#parts = parts;
-    this.#timer = setInterval(
-      () => {
+    parts.leaderTasks.add(async (term) => {
+      do {
         this.#noted.clear();
         this.trim();
-      },
-      Math.min(TRIM_MS, parts.retentionMs),
-    ).unref();
+      } while (await term.sleep(Math.min(TRIM_MS, parts.retentionMs)));
+    });
     const observer = (prefix: string, eventsOf: typeof releaseEvents) => ({
       prefix,
       begin: ({ connection }: IncomingRequest, writes: readonly ObservedWrite[]) => {
@@ -198,10 +198,6 @@ export class AuditTrail {
     if (keys[0] !== undefined && keys[0] < to) {
       this.#propose([{ op: "delete", from: keys[0], to }], this.#logFailure);
     }
-  }
-
-  close(): void {
-    clearInterval(this.#timer);
   }
 
   readonly #logFailure: Proposal<KvResult> = {

@@ -21,6 +21,7 @@ import type { ReplicaCheck } from "../consistency/replica-check.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { GroupKind, KindSource } from "../groups/group-kinds.ts";
 import type { NodeLabels } from "../zones/labels.ts";
+import type { LeaderTasks } from "./leader-tasks.ts";
 import type { NodeClient, NodeCredentials } from "./node-client.ts";
 
 /** The TLS settings, authentication and privileged identities of a node. */
@@ -113,6 +114,8 @@ export interface OpenNode extends StartingNode {
   readonly configGroup: RaftGroup;
   /** The local replica of the config group. It may be stale. */
   readonly configState: KvStateMachine;
+  /** Runs tasks while this node leads the config group. @internal */
+  readonly leaderTasks: LeaderTasks;
   /** Returns all under-replicated groups of the cluster. */
   readonly underReplicated: () => UnderReplicatedGroup[];
   /** Returns the nodes on which the cluster metadata places a group. */

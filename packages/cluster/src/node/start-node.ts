@@ -47,6 +47,7 @@ import { readAbandoned } from "./abandoned-nodes.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import { Drain } from "./drain.ts";
 import { groupOptionsOn } from "./group-limits.ts";
+import { LeaderTasks } from "./leader-tasks.ts";
 import { NodeClient } from "./node-client.ts";
 import type {
   ClusterSecurity,
@@ -237,6 +238,7 @@ class NodeHost {
     const stateMachine = new KvStateMachine();
     const snapshots = directory.snapshots(CONFIG_GROUP_ID);
     const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
+    const leaderTasks = new LeaderTasks((err) => logger.error({ err }, "a leader task failed"));
     let onApplied = (): void => {};
     const onRecovery = logRecovery(logger, CONFIG_GROUP_ID);
     const log = directory.log(CONFIG_GROUP_ID, { ...storage, onRecovery });
@@ -251,6 +253,7 @@ class NodeHost {
       // A new cluster does not wait for initial members that have not started yet.
       assumedLevel: KNOWN_LEVEL,
       onFailed,
+      onLeading: (term) => leaderTasks.onLeading(term),
       onApplied: () => onApplied(),
       onMemberChange: ({ connection }, next) =>
         this.#audit?.follow(connection.peer, memberEvent(next)) ?? ignore,
@@ -263,6 +266,7 @@ class NodeHost {
       this.#audit = new AuditTrail({
         group,
         stateMachine,
+        leaderTasks,
         retentionMs,
         isMember,
         logger: auditLogger,
@@ -338,6 +342,7 @@ class NodeHost {
       ...node,
       configGroup: group,
       configState: stateMachine,
+      leaderTasks,
       underReplicated,
       locate,
       labelsOf: (id) => labelsOf(id === nodeId ? labels : source.topology().nodes.get(id)),
@@ -372,7 +377,6 @@ class NodeHost {
     const { raft, directory, client, check } = this.node;
     this.#reconciler?.stop();
     this.#announcer?.close();
-    this.#audit?.close();
     check.close();
     await this.#space.close();
     // Other nodes take over leadership first, so that no client waits for an election.

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   type ClusterSecurity,
   GroupAdmin,
@@ -7,6 +6,7 @@ import {
   ServerError,
   startNode,
 } from "@dt/cluster";
+import type { LeaderTerm } from "@dt/cluster/internal";
 import {
   checkNames,
   formatAddress,
@@ -152,10 +152,10 @@ export async function serveReplica(
     { raft: { ...(interceptors && { interceptors }), ...(meter && { meter }) } },
   );
   const closing = new AbortController();
-  const creating = createShards(service, node, replicas, logger, closing.signal);
-  const close = async (): Promise<void> => {
+  node.leaderTasks.add((term) => createShards(service, node, replicas, logger, term));
+  const close = (): Promise<void> => {
     closing.abort();
-    await Promise.all([node.close(), creating]);
+    return node.close();
   };
   const { host, port } = own;
   return {
@@ -192,22 +192,18 @@ function trustingMembers(security: ClusterSecurity): ClusterSecurity {
   return { ...security, serverOptions: { ...serverOptions, authorize: trusting } };
 }
 
-/** Adds the missing groups while this node leads the config group. Ends when all exist or the node closes. Never rejects. */
+/** Adds the missing groups. Ends when all exist or the term ends. Never rejects. */
 async function createShards(
   { name, groupId, shards }: ReplicatedService,
   { configGroup, client, locate }: RunningNode,
   replicas: number | undefined,
   logger: Logger,
-  signal: AbortSignal,
+  term: LeaderTerm,
 ): Promise<void> {
   let reportMs = performance.now() + QUIET_MS;
-  for (let shard = 0; shard < shards && !signal.aborted;) {
+  for (let shard = 0; shard < shards && !term.signal.aborted;) {
     try {
-      if (locate(groupId + shard).length > 0) {
-        shard++;
-        continue;
-      }
-      if (configGroup.status().role === "leader") {
+      if (locate(groupId + shard).length === 0) {
         const { voters } = configGroup.configuration;
         const length = Math.min(
           voters.length,
@@ -222,19 +218,18 @@ async function createShards(
         if ((await admin.get(groupId + shard)) === null) {
           await admin.add({ groupId: groupId + shard, kind: name, members });
         }
-        shard++;
-        continue;
       }
+      shard++;
     } catch (error) {
       const isRace = error instanceof ServerError && error.code === "DT_SERVER_GROUP_EXISTS";
-      if (!isRace && !signal.aborted && performance.now() >= reportMs) {
+      if (!isRace && !term.signal.aborted && performance.now() >= reportMs) {
         reportMs = performance.now() + QUIET_MS;
         logger.error(
           { service: name, shard, reason: messageOf(error) },
           "cannot create a shard yet",
         );
       }
+      await term.sleep(RETRY_MS);
     }
-    await sleep(RETRY_MS);
   }
 }

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { LeaderTasks } from "@dt/cluster/internal";
 import { type Logger, RaftError, type RaftGroup } from "@dt/raft";
-import type { ServiceError } from "@dt/rpc";
+import { ServiceError } from "@dt/rpc";
 import type { ReadContext } from "../definition/service.ts";
 import type { Replica } from "../replica/replica.ts";
 
@@ -55,6 +56,15 @@ export class ShardContext {
       cancel();
     }
     return cancel;
+  }
+
+  /** Returns tasks that run on the group's clock. Their failures are logged with `message`. */
+  leaderTasks(message: string): LeaderTasks {
+    const log = (err: unknown): void => {
+      const isExpected = err instanceof RaftError || err instanceof ServiceError;
+      this.logger[isExpected ? "debug" : "error"]({ groupId: this.group.groupId, err }, message);
+    };
+    return new LeaderTasks(log, (ms, work) => this.after(ms, work));
   }
 
   /** Resolves when this node has confirmed that it leads, and has applied every committed entry. */

@@ -59,7 +59,7 @@ export class Shard {
   }
 
   onLeading(term: number | null): void {
-    this.#upgrader.onLeading(term);
+    this.#upgrader.tasks.onLeading(term);
     this.#inputs.check();
   }
 

@@ -1,3 +1,4 @@
+import type { LeaderTasks, LeaderTerm } from "@dt/cluster/internal";
 import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import { ReadMode } from "../definition/description.ts";
 import type { Method } from "../definition/service.ts";
@@ -20,13 +21,21 @@ export const STAYS_DUE = "a timer stays due after it has run; its write must mov
 
 /** Runs the writes that have `dueAt` while this node leads. They derive from the state, so nothing is stored for them. */
 export class Timers {
-  readonly #context: ShardContext;
-  readonly #shard: Shard;
-  #timers: Timer[] = [];
+  readonly #tasks: LeaderTasks;
+  /** The timers of the latest term. */
+  readonly #timers: Timer[] = [];
 
   constructor(context: ShardContext, shard: Shard) {
-    this.#context = context;
-    this.#shard = shard;
+    this.#tasks = context.leaderTasks("timer failed");
+    const timed = [...shard.routes].filter(([, { versions }]) =>
+      versions.some(({ method }) => method.dueAt !== undefined),
+    );
+    for (const [at, [name, route]] of timed.entries()) {
+      this.#tasks.add((term) => {
+        this.#timers[at] = new Timer(context, shard, name, route, term);
+        return this.#timers[at].run();
+      });
+    }
     context.replica.changeListeners.push(() => {
       for (const timer of this.#timers) {
         timer.onChange();
@@ -45,13 +54,7 @@ export class Timers {
   }
 
   onLeading(term: number | null): void {
-    this.#timers.forEach((timer) => timer.stop());
-    if (term !== null) {
-      this.#timers = [...this.#shard.routes]
-        .filter(([, { versions }]) => versions.some(({ method }) => method.dueAt !== undefined))
-        .map(([name, route]) => new Timer(this.#context, this.#shard, name, route));
-      this.#timers.forEach((timer) => void this.#context.outsideCalls(() => timer.run()));
-    }
+    this.#tasks.onLeading(term);
   }
 }
 
@@ -64,9 +67,10 @@ class Timer {
   readonly #write: Route;
   /** `dueAt` as a read, which is enabled together with its write. */
   readonly #read: Route;
-  #isStopped = false;
+  readonly #term: LeaderTerm;
   #hasChanged = false;
-  #wake: (() => void) | null = null;
+  /** A change ends the wait for the due time, but not a pause. */
+  #awaitsDueTime = false;
   /** The due time and the end of the last run. */
   #last = { dueMs: -Infinity, endMs: -Infinity };
   #pauseMs = PAUSE_MS;
@@ -75,11 +79,12 @@ class Timer {
   /** Set until a later attempt succeeds. */
   #failure: string | null = null;
 
-  constructor(context: ShardContext, shard: Shard, name: string, write: Route) {
+  constructor(context: ShardContext, shard: Shard, name: string, write: Route, term: LeaderTerm) {
     this.#context = context;
     this.#shard = shard;
     this.#name = name;
     this.#write = write;
+    this.#term = term;
     const versions = write.versions.map((each) => ({
       ...each,
       name: dueAtOf(name),
@@ -91,23 +96,20 @@ class Timer {
   get problem(): string | null {
     const staysDue = this.#pauseMs === MAX_PAUSE_MS;
     const problem = this.#failure ?? (staysDue ? "its write does not move dueAt forward" : null);
-    return problem === null || this.#isStopped ? null : `timer ${this.#name}: ${problem}`;
+    return problem === null || this.#term.signal.aborted ? null : `timer ${this.#name}: ${problem}`;
   }
 
   onChange(): void {
     this.#hasChanged = true;
-    this.#wake?.();
+    if (this.#awaitsDueTime) {
+      this.#term.wake();
+    }
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.onChange();
-  }
-
-  /** Ends after `stop`. Never rejects. */
+  /** Ends with the term. Never rejects. */
   async run(): Promise<void> {
     const { group, logger, replica } = this.#context;
-    for (let retryMs = PAUSE_MS; !this.#isStopped;) {
+    for (let retryMs = PAUSE_MS; !this.#term.signal.aborted;) {
       try {
         await this.#step();
         retryMs = PAUSE_MS;
@@ -123,7 +125,7 @@ class Timer {
         this.#failure = isExpected ? null : `its ${part} failed: ${cause}`;
         const facts = { groupId: group.groupId, method, part, retryMs, err };
         logger[isExpected ? "debug" : "error"](facts, "timer failed");
-        await this.#sleep(retryMs);
+        await this.#term.sleep(retryMs);
       }
     }
   }
@@ -142,10 +144,12 @@ class Timer {
     this.#last.dueMs = -Infinity;
     this.#pauseMs = PAUSE_MS;
     this.#failure = null;
-    await this.#sleep(Math.min(PAUSE_MS, leftMs()));
-    while (!this.#hasChanged && !this.#isStopped && leftMs() > 0) {
-      await this.#sleep(Math.min(CLOCK_MS, leftMs()), true);
+    await this.#term.sleep(Math.min(PAUSE_MS, leftMs()));
+    this.#awaitsDueTime = true;
+    while (!this.#hasChanged && !this.#term.signal.aborted && leftMs() > 0) {
+      await this.#term.sleep(Math.min(CLOCK_MS, leftMs()));
     }
+    this.#awaitsDueTime = false;
   }
 
   async #fire(dueMs: number): Promise<void> {
@@ -155,8 +159,8 @@ class Timer {
       context.logger.warn({ groupId: context.group.groupId, method: this.#name }, STAYS_DUE);
     }
     this.#pauseMs = pauseMs;
-    await this.#sleep(this.#last.endMs + pauseMs - context.nowMs());
-    if (this.#isStopped) {
+    await this.#term.sleep(this.#last.endMs + pauseMs - context.nowMs());
+    if (this.#term.signal.aborted) {
       return;
     }
     this.isWriting = true;
@@ -170,18 +174,6 @@ class Timer {
     }
     this.#last = { dueMs, endMs: context.nowMs() };
     this.#failure = null;
-  }
-
-  #sleep(ms: number, endsOnChange: boolean = false): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        cancel();
-        this.#wake = null;
-        resolve();
-      };
-      const cancel = this.#context.after(Math.max(1, ms), wake);
-      this.#wake = endsOnChange ? wake : null;
-    });
   }
 }
 

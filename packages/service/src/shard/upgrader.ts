@@ -1,5 +1,4 @@
-import { RaftError } from "@dt/raft";
-import { ServiceError } from "@dt/rpc";
+import type { LeaderTasks, LeaderTerm } from "@dt/cluster/internal";
 import {
   CHECKED,
   EFFECTS,
@@ -25,11 +24,11 @@ const CHECKED_LEVEL = 4;
 export class Upgrader {
   /** Why the last attempt left something disabled. */
   obstacle = "";
+  readonly tasks: LeaderTasks;
   readonly #context: ShardContext;
   readonly #migrate: (upgrade: Upgrade) => Promise<Buffer>;
   readonly #schemaLeader: SchemaLeader;
   #attempt: Promise<void> | null = null;
-  #cancelPoll: (() => void) | null = null;
   #retryMs = -Infinity;
   /** Why the migrations failed when this node last ran them; null if they did not. */
   #failure: string | null = null;
@@ -43,19 +42,14 @@ export class Upgrader {
     this.#context = context;
     this.#migrate = migrate;
     this.#schemaLeader = new SchemaLeader(context);
+    this.tasks = context.leaderTasks("upgrade attempt failed");
+    this.tasks.add((term) => this.#poll(term));
   }
 
   /** Whether this node leads, and has done what it can do in this term to match the state to its version. */
   get isSettled(): boolean {
     const { group } = this.#context;
     return this.#settledTerm === group.term && group.isLeader;
-  }
-
-  onLeading(term: number | null): void {
-    this.#cancelPoll?.();
-    if (term !== null) {
-      this.#poll();
-    }
   }
 
   /** Makes an attempt, or joins the one in progress. Rejects with a `RaftError` such as DT_RAFT_NOT_LEADER. */
@@ -103,21 +97,15 @@ export class Upgrader {
     return hasRun ? this.#failure : "its migrations have not been tried";
   }
 
-  #poll(): void {
-    const { group, replica, logger } = this.#context;
-    const { progress } = replica;
-    if (progress.fit === Fit.exact && progress.pending().length === 0) {
-      this.#settledTerm = group.term;
-      return;
-    }
-    this.#cancelPoll = this.#context.after(POLL_MS, () => this.#poll());
-    this.settle().catch((err: unknown) => {
-      const isExpected = err instanceof RaftError || err instanceof ServiceError;
-      logger[isExpected ? "debug" : "error"](
-        { groupId: group.groupId, err },
-        "upgrade attempt failed",
-      );
-    });
+  async #poll(term: LeaderTerm): Promise<void> {
+    const { group, replica } = this.#context;
+    do {
+      if (replica.progress.fit === Fit.exact && replica.progress.pending().length === 0) {
+        this.#settledTerm = group.term;
+        return;
+      }
+      await this.settle();
+    } while (await term.sleep(POLL_MS));
   }
 
   async #upgrade(): Promise<void> {

@@ -1,4 +1,5 @@
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
+import type { LeaderTerm } from "@dt/cluster/internal";
 import { messageOf } from "@dt/codec/internal";
 import type { Logger } from "@dt/raft";
 import { JobHeader } from "../../batch/job-headers.ts";
@@ -13,7 +14,7 @@ import { isAhead, rewind, Timetable, type Progress } from "../../schedule/timeta
 import type { TopicSource } from "../../server/topic-commands.ts";
 import type { KnownSchedule, ScheduleEntry, ScheduleStore } from "./schedule-store.ts";
 
-/** Timers do not follow the wall clock, and a node is not told when it becomes leader. */
+/** Timers do not follow the wall clock, and the store does not report changes. */
 const CHECK_MS = 1000;
 const RETRY_MS = 5000;
 /** The number of schedules of a topic that send at the same time. */
@@ -22,7 +23,7 @@ const CONCURRENCY = 50;
 const SKIP_AFTER_MS = 60_000;
 const ALL_WITHIN_MS = 7 * 24 * 3_600_000;
 
-type SchedulerNode = Pick<OpenNode, "configGroup" | "client" | "loggerFor">;
+type SchedulerNode = Pick<OpenNode, "configGroup" | "client" | "loggerFor" | "leaderTasks">;
 
 /** The fields of an entry after its schedule has made progress. */
 export function progressed(
@@ -49,16 +50,18 @@ export class Scheduler {
     ScheduleEntry,
     { readonly error: string; readonly retryMs: number }
   >();
-  #timer: NodeJS.Timeout | undefined;
-  #wakeMs = Infinity;
 
-  /** It ends when the config group has stopped. */
   constructor(node: SchedulerNode, store: ScheduleStore, topics: TopicSource) {
     this.#node = node;
     this.#store = store;
     this.#topics = topics;
     this.#logger = node.loggerFor("schedules");
-    this.wakeIn(CHECK_MS);
+    node.leaderTasks.add(async (term) => {
+      let waitMs = CHECK_MS;
+      while (await term.sleep(waitMs)) {
+        waitMs = this.#check(term);
+      }
+    });
   }
 
   lastError(entry: ScheduleEntry): string | null {
@@ -66,38 +69,16 @@ export class Scheduler {
     return this.#failures.get(entry)?.error ?? (isAhead(entry.progress, Date.now()) ? early : null);
   }
 
-  wakeIn(waitMs: number): void {
-    const wakeMs = performance.now() + waitMs;
-    if (wakeMs < this.#wakeMs) {
-      clearTimeout(this.#timer);
-      this.#wakeMs = wakeMs;
-      this.#timer = setTimeout(() => this.#check(), waitMs).unref();
-    }
-  }
-
-  #check(): void {
-    const { configGroup } = this.#node;
-    this.#wakeMs = Infinity;
-    if (configGroup.stopped !== null) {
-      return;
-    }
-    this.wakeIn(CHECK_MS);
-    if (configGroup.status().role !== "leader") {
-      return;
-    }
+  /** Starts the schedules that are due. Returns the time until the next check. */
+  #check(term: LeaderTerm): number {
     const nowMs = Date.now();
-    const due = this.#store.all().filter((schedule) => {
-      const waitMs = this.#busy.has(schedule.entry.topic)
-        ? Infinity
-        : this.#waitOf(schedule, nowMs);
-      if (waitMs > 0) {
-        this.wakeIn(waitMs);
-      }
-      return waitMs <= 0;
-    });
+    const idle = this.#store.all().filter(({ entry }) => !this.#busy.has(entry.topic));
+    const waits = idle.map((schedule) => this.#waitOf(schedule, nowMs));
+    const due = idle.filter((_, at) => waits[at] === 0);
     for (const [topic, schedules] of Map.groupBy(due, ({ entry }) => entry.topic)) {
-      void this.#serve(topic, schedules);
+      void this.#serve(topic, schedules).then(() => term.wake());
     }
+    return Math.min(CHECK_MS, ...waits.filter((waitMs) => waitMs > 0));
   }
 
   #waitOf({ entry, isOrphan }: KnownSchedule, nowMs: number): number {
@@ -107,7 +88,11 @@ export class Scheduler {
     const isUrgent = isOrphan || (isCorrected && !isPaused);
     const occursMs = isPaused || nextMs === null ? Infinity : nextMs;
     const dueMs = isUrgent ? 0 : occursMs;
-    return Math.max(dueMs - nowMs, (this.#failures.get(entry)?.retryMs ?? 0) - performance.now());
+    return Math.max(
+      0,
+      dueMs - nowMs,
+      (this.#failures.get(entry)?.retryMs ?? 0) - performance.now(),
+    );
   }
 
   /** Never rejects. */
@@ -120,7 +105,6 @@ export class Scheduler {
       await Promise.all(steps);
     }
     this.#busy.delete(topic);
-    this.wakeIn(0);
   }
 
   async #step({ topic, name, cron, timeZone }: ScheduleEntry): Promise<void> {
@@ -134,7 +118,7 @@ export class Scheduler {
     } else if (
       known?.entry.cron === cron &&
       known.entry.timeZone === timeZone &&
-      this.#waitOf(known, nowMs) <= 0
+      this.#waitOf(known, nowMs) === 0
     ) {
       const { entry, revision } = known;
       const rewound = rewind(entry.progress, nowMs);
