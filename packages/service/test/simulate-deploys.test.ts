@@ -16,7 +16,7 @@ import {
   TABLE,
 } from "./notes.kit.ts";
 
-const SEEDS = (process.env["SIM_SEED"] ?? "1").split(",").map(Number);
+const SEEDS = (process.env["SIM_SEED"] ?? "1,7").split(",").map(Number);
 
 describe.each(SEEDS)("with seed %i, the simulation", (seed) => {
   const load = {

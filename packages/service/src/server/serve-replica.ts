@@ -114,6 +114,9 @@ export async function serveReplica(
   } = options;
   const members = membersOf(options.members);
   const { nodeId = members.length === 1 ? members[0]?.nodeId : undefined } = options;
+  if (nodeId === undefined) {
+    throw optionsError("nodeId: is required unless members has exactly one node");
+  }
   const problems: string[] = [];
   checkNames(options, [...PASSED, ...OWN], problems);
   checker.check(
@@ -140,7 +143,7 @@ export async function serveReplica(
     {
       ...rest,
       clusterId,
-      nodeId: nodeId as number,
+      nodeId,
       members,
       listen,
       advertise,

@@ -1,6 +1,6 @@
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import type { LeaderTerm } from "@dt/cluster/internal";
-import { messageOf } from "@dt/codec/internal";
+import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import type { Logger } from "@dt/raft";
 import { JobHeader } from "../../batch/job-headers.ts";
 import { queuesOf } from "../../client/queue/queue-calls.ts";
@@ -78,7 +78,7 @@ export class Scheduler {
     for (const [topic, schedules] of Map.groupBy(due, ({ entry }) => entry.topic)) {
       void this.#serve(topic, schedules).then(() => term.wake());
     }
-    return Math.min(CHECK_MS, ...waits.filter((waitMs) => waitMs > 0));
+    return waits.filter((waitMs) => waitMs > 0).reduce((a, b) => Math.min(a, b), CHECK_MS);
   }
 
   #waitOf({ entry, isOrphan }: KnownSchedule, nowMs: number): number {
@@ -170,7 +170,9 @@ export class Scheduler {
 
   #fail(entry: ScheduleEntry, err: unknown): void {
     const error = messageOf(err);
-    if (this.#node.configGroup.stopped === null && error !== this.#failures.get(entry)?.error) {
+    // The next leader continues a step that a leadership transfer has interrupted.
+    const isDeposed = !this.#node.configGroup.isLeader || errorCodeOf(err) === "DT_RAFT_NOT_LEADER";
+    if (!isDeposed && error !== this.#failures.get(entry)?.error) {
       this.#logger.warn(
         { topic: entry.topic, schedule: entry.name, err },
         "a schedule failed and will be retried",
