@@ -6,24 +6,19 @@ const LASTS_MS = 10_000;
 
 /** Measures how long this node's writes take to become durable. */
 export class DiskLatency {
-  #inFlight = 0;
+  /** The number of writes in flight. */
+  inFlight = 0;
   /** Start times of the oldest in-flight write, usually the only one, and of the later ones. */
   #oldestMs = 0;
   readonly #laterMs: number[] = [];
   #windowMs = 0;
   #sumMs = 0;
   #count = 0;
-  /** The mean latency of the last window with completed writes, and the time of the last completion. */
-  #lastMs = 0;
+  /** The time of the last completion. */
   #lastAtMs = -Infinity;
 
-  /** The number of writes in flight. */
-  get inFlight(): number {
-    return this.#inFlight;
-  }
-
   started(nowMs: number): void {
-    if (this.#inFlight++ === 0) {
+    if (this.inFlight++ === 0) {
       this.#oldestMs = nowMs;
     } else {
       this.#laterMs.push(nowMs);
@@ -33,11 +28,12 @@ export class DiskLatency {
   /** Records that the oldest write has completed. */
   ended(nowMs: number): void {
     const startedMs = this.#oldestMs;
-    if (--this.#inFlight > 0) {
+    if (--this.inFlight > 0) {
       this.#oldestMs = this.#laterMs.shift() as number;
     }
     if (nowMs - this.#windowMs >= WINDOW_MS) {
-      this.#closeWindow();
+      this.#sumMs = 0;
+      this.#count = 0;
       this.#windowMs = nowMs;
     }
     this.#sumMs += nowMs - startedMs;
@@ -49,16 +45,10 @@ export class DiskLatency {
    * Returns the write latency in ms, at least the age of the oldest in-flight write. 0 if there were no recent writes.
    */
   writeMs(nowMs: number): number {
-    const oldestMs = this.#inFlight > 0 ? this.#oldestMs : nowMs;
+    const oldestMs = this.inFlight > 0 ? this.#oldestMs : nowMs;
     const isFresh = nowMs - this.#lastAtMs < LASTS_MS;
-    const meanMs = this.#count === 0 ? this.#lastMs : this.#sumMs / this.#count;
-    return Math.max(nowMs - oldestMs, isFresh ? Math.max(meanMs, MEASURED_MS) : 0);
-  }
-
-  #closeWindow(): void {
-    this.#lastMs = this.#count === 0 ? 0 : this.#sumMs / this.#count;
-    this.#sumMs = 0;
-    this.#count = 0;
+    const meanMs = isFresh ? Math.max(this.#sumMs / this.#count, MEASURED_MS) : 0;
+    return Math.max(nowMs - oldestMs, meanMs);
   }
 }
 

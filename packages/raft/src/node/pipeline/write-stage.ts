@@ -42,10 +42,12 @@ export class WriteStage {
   #shared: Write | null = null;
   readonly #latency = new DiskLatency();
   readonly #clock: Pick<Clock, "nowMs">;
-  #bytes = 0;
+  /** Total size of the entries that are not yet durable. */
+  byteLength = 0;
   /** Total bytes of all entries submitted. */
   totalBytes = 0;
-  #isFull = false;
+  /** True from the first rejection for lack of space until a write succeeds again. */
+  isFull = false;
   #failed = false;
 
   constructor(
@@ -58,19 +60,9 @@ export class WriteStage {
     this.#clock = clock;
   }
 
-  /** Total size of the entries that are not yet durable. */
-  get byteLength(): number {
-    return this.#bytes;
-  }
-
   /** The current write latency in milliseconds; 0 if there were no recent writes. */
   writeMs(): number {
     return this.#latency.writeMs(this.#clock.nowMs());
-  }
-
-  /** True from the first rejection for lack of space until a write succeeds again. */
-  get isFull(): boolean {
-    return this.#isFull;
   }
 
   submit(write: Write): void {
@@ -78,7 +70,7 @@ export class WriteStage {
       return;
     }
     const bytes = byteLength(write.batches);
-    this.#bytes += bytes;
+    this.byteLength += bytes;
     this.totalBytes += bytes;
     this.#send(write);
   }
@@ -143,9 +135,9 @@ export class WriteStage {
       this.#onError(error);
       return;
     }
-    this.#bytes -= byteLength(write.batches);
-    if (this.#isFull && !this.#isBlocked()) {
-      this.#isFull = false;
+    this.byteLength -= byteLength(write.batches);
+    if (this.isFull && !this.#isBlocked()) {
+      this.isFull = false;
       this.#events.onSpaceReturned();
     }
     this.listener?.onPersisted(write.io);
@@ -158,8 +150,8 @@ export class WriteStage {
     if (!isNoSpace(error)) {
       this.#failed = true;
       this.#events.onFailed(error);
-    } else if (!this.#isFull) {
-      this.#isFull = true;
+    } else if (!this.isFull) {
+      this.isFull = true;
       this.#events.onNoSpace(error);
     }
   }

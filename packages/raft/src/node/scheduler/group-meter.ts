@@ -28,9 +28,6 @@ interface Appended {
   readonly startedMs: number;
 }
 
-/** Under load the queue never empties, so compact it once this many items are done. */
-const MAX_DONE = 256;
-
 /** Measures the turns of one group for its meter. */
 export class TurnTimes {
   readonly #groupId: number;
@@ -39,8 +36,6 @@ export class TurnTimes {
   readonly #nowMs: () => number;
   /** Uncommitted appends of the current leadership term, oldest first. */
   #waiting: Appended[] = [];
-  /** The number of committed items at the front of `#waiting`. They are removed together. */
-  #done = 0;
   #lastIndex = 0;
   /** The term that `#waiting` belongs to, or 0 if this node is not the leader. */
   #term = 0;
@@ -80,39 +75,21 @@ export class TurnTimes {
     if (leadingTerm !== this.#term) {
       this.#term = leadingTerm;
       this.#lastIndex = lastIndex;
-      this.#forget();
+      this.#waiting = [];
     } else if (lastIndex > this.#lastIndex && leadingTerm !== 0) {
       this.#lastIndex = lastIndex;
       this.#waiting.push({ lastIndex, startedMs: nowMs });
     }
-    if (this.#waiting.length > 0) {
-      this.#commit(commitIndex, nowMs);
-    }
-  }
-
-  #commit(commitIndex: number, nowMs: number): void {
-    for (;;) {
-      const first = this.#waiting[this.#done];
-      if (first === undefined) {
-        this.#forget();
-        return;
+    let count = 0;
+    for (const appended of this.#waiting) {
+      if (appended.lastIndex > commitIndex) {
+        break;
       }
-      if (first.lastIndex > commitIndex) {
-        if (this.#done >= MAX_DONE) {
-          this.#waiting.splice(0, this.#done);
-          this.#done = 0;
-        }
-        return;
-      }
-      this.#done++;
-      this.#meter.committed(this.#groupId, nowMs - first.startedMs);
+      count++;
+      this.#meter.committed(this.#groupId, nowMs - appended.startedMs);
     }
-  }
-
-  #forget(): void {
-    if (this.#waiting.length > 0) {
-      this.#waiting = [];
-      this.#done = 0;
+    if (count > 0) {
+      this.#waiting = this.#waiting.slice(count);
     }
   }
 }

@@ -137,8 +137,8 @@ export class SnapshotManager {
   }
 
   #isDue(nowMs: number): boolean {
-    const { applies, firstReplayableIndex } = this.#parts;
-    const leastIndex = (firstReplayableIndex?.() ?? 0) - 1;
+    const { applies, stateMachine } = this.#parts;
+    const leastIndex = (stateMachine.firstReplayableIndex?.() ?? 0) - 1;
     return this.#policy.isDue(applies.appliedIndex, applies.appliedBytes, nowMs, leastIndex);
   }
 
@@ -186,7 +186,7 @@ export class SnapshotManager {
     const waiters = this.#waiters;
     this.#waiters = [];
     const begin = (): EnvelopeSource =>
-      new EnvelopeSource(this.#parts.encodeSessions(), takeState(applies.level), applies.level);
+      new EnvelopeSource(this.#parts.sessions.encode(), takeState(applies.level), applies.level);
     buildSnapshot(catalog.store, meta, begin, {
       clock,
       isAwaited: waiters.length > 0,
@@ -222,17 +222,18 @@ export class SnapshotManager {
     if (this.#isAnnounced) {
       this.#isAnnounced = false;
       // The followers may be taking a snapshot at the same index.
-      void this.#parts.postponeElections(clock.nowMs() - nowMs);
+      void this.#parts.inspector.postponeElections(clock.nowMs() - nowMs);
     }
   }
 
   /** Postpones elections if this node leads and the build may block it. Returns true if the build must wait for that. */
   #announce(): boolean {
-    const { core, pauseMs, postponeElections } = this.#parts;
-    const ms = this.#isAnnounced || core.role !== Role.leader ? 0 : pauseMs();
+    const { core, inspector, stateMachine } = this.#parts;
+    const isDue = !this.#isAnnounced && core.role === Role.leader;
+    const ms = isDue ? (stateMachine.snapshotPauseMs?.() ?? 0) : 0;
     if (ms > 0) {
       this.#isBuilding = true;
-      void postponeElections(ms).then(() => {
+      void inspector.postponeElections(ms).then(() => {
         this.#isBuilding = false;
         this.#isAnnounced = true;
         this.#isWanted = true;

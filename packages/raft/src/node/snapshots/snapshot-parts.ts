@@ -7,7 +7,7 @@ import type { RaftLog } from "../../log/raft-log.ts";
 import type { AppliedPosition } from "../pipeline/apply-stage.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import type { Logger } from "../logger.ts";
-import type { SnapshotSource } from "../state-machine.ts";
+import type { SnapshotSource, StateMachine } from "../state-machine.ts";
 import type { RestoreTarget } from "./restore-snapshot.ts";
 import type { SnapshotCatalog } from "./snapshot-catalog.ts";
 import type { SnapshotSlots } from "./snapshot-slots.ts";
@@ -39,14 +39,9 @@ export interface SnapshotParts {
   readonly target: RestoreTarget;
   /** The first index that must be kept regardless of snapshots, or Infinity if there is none. */
   readonly firstRetainedIndex: () => number;
-  /** See `StateMachine.firstReplayableIndex`. */
-  readonly firstReplayableIndex?: (() => number) | undefined;
-  /** See `StateMachine.snapshotPauseMs`. */
-  readonly pauseMs: () => number;
-  /** See `RaftGroup.postponeElections`. */
-  readonly postponeElections: (ms: number) => Promise<void>;
-  /** Encodes the session table for a snapshot. */
-  readonly encodeSessions: () => Buffer;
+  readonly stateMachine: Pick<StateMachine, "firstReplayableIndex" | "snapshotPauseMs">;
+  readonly inspector: { postponeElections(ms: number): Promise<void> };
+  readonly sessions: { encode(): Buffer };
   readonly catalog: SnapshotCatalog;
   readonly slots: SnapshotSlots;
   readonly options: ResolvedGroupOptions;

@@ -152,7 +152,7 @@ export class SnapshotSender {
     if (delivery.isOpening || !this.#isCurrent(delivery)) {
       return;
     }
-    const replayable = this.#parts.firstReplayableIndex?.() ?? 0;
+    const replayable = this.#parts.stateMachine.firstReplayableIndex?.() ?? 0;
     // An older snapshot would leave entries to replay that an earlier process has applied.
     const replayBase = replayable === 0 ? 0 : Math.max(replayable - 1, this.#openedIndex);
     const leastIndex = Math.max(delivery.leastIndex, core.firstIndex - 1, replayBase);

@@ -26,7 +26,7 @@ export class SnapshotStage implements SnapshotManagerEvents {
     this.#openedIndex = parts.applies.appliedIndex;
     this.#manager = new SnapshotManager(parts, this);
     this.#installer = new SnapshotInstaller(parts);
-    parts.core.setFirstReplayableIndex(parts.firstReplayableIndex?.() ?? 0);
+    parts.core.setFirstReplayableIndex(parts.stateMachine.firstReplayableIndex?.() ?? 0);
   }
 
   onBuilt(): void {
@@ -97,7 +97,7 @@ export class SnapshotStage implements SnapshotManagerEvents {
       this.#sender.onTick();
     }
     this.#receiver?.onTick(nowMs);
-    core.setFirstReplayableIndex(this.#parts.firstReplayableIndex?.() ?? 0);
+    core.setFirstReplayableIndex(this.#parts.stateMachine.firstReplayableIndex?.() ?? 0);
     if (log.firstIndex > core.firstIndex) {
       const { firstIndex } = log;
       onInput({ kind: InputKind.headDropped, firstIndex });
