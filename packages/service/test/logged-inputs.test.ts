@@ -39,8 +39,11 @@ const withFee = (fee: number, options?: Parameters<typeof wallet>[1]) =>
 const untilChecked = (cluster: Cluster, nodeId: number) =>
   until("a check entry", async () => {
     const group = cluster.group(nodeId)!;
-    const { entries } = await group.entries(group.status().commitIndex, 1);
-    return entries[0]?.bizType === EntryKind.check;
+    const { entries } = await group.entries(group.status().commitIndex - 2, 1 << 20);
+    const write = entries.findLast(({ bizType }) => bizType !== EntryKind.check);
+    const last = entries.at(-1);
+    // A check that was proposed before the write was applied follows it, but does not cover it.
+    return last !== write && String(last?.payload).includes(`,[${write?.index},`);
   });
 
 describe("state in memory", () => {
