@@ -83,10 +83,11 @@ export async function startQueue(
       });
     },
     states: () =>
-      cluster.servers.flatMap((server) => {
-        const state = server.group(GROUP)?.stateMachine;
-        return state instanceof PartitionState ? [state] : [];
-      }),
+      cluster.servers
+        .flatMap((server) => server.group(GROUP) ?? [])
+        .toSorted((a, b) => b.status().appliedIndex - a.status().appliedIndex)
+        .map(({ stateMachine }) => stateMachine)
+        .filter((state) => state instanceof PartitionState),
   };
 }
 
@@ -107,6 +108,6 @@ export interface QueueKit {
   /** Takes and completes jobs, and resolves with their offsets. */
   readonly finish: (count?: number) => Promise<number[]>;
   readonly moveLeader: () => Promise<void>;
-  /** The replicas of the first partition. */
+  /** The replicas of the first partition, by applied index. Only the first is sure to have every acknowledged write. */
   readonly states: () => PartitionState[];
 }
