@@ -1,5 +1,5 @@
 import { until } from "@dt/test-kit";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { MqCommand } from "../src/command/numbers.ts";
 import { decodeOffset, encodeOffset } from "../src/command/offset.ts";
 import { MqClient } from "../src/index.ts";
@@ -64,6 +64,22 @@ it("writes nothing for a pass that does not fit, and retries it as soon as it do
     () => state.compacted.endOffset === 90,
     45_000,
   );
+});
+
+it("keeps the space that becomes free after a pass has started", async () => {
+  const { group, send, compact, leaveFollower } = await start();
+  await leaveFollower(1e6);
+  const freed = Promise.withResolvers<void>();
+  const checkpoint = vi
+    .spyOn(group, "takeSnapshot")
+    .mockImplementationOnce(() => freed.promise.then(() => group.takeSnapshot()));
+  const pass = compact();
+  await until(() => checkpoint.mock.calls.length > 0);
+  await leaveFollower(7e6);
+  const duringPass = await send(0);
+  freed.resolve();
+  await pass;
+  expect([duringPass, await send(0)]).toEqual(["DT_MQ_NO_SPACE", "stored"]);
 });
 
 it("accepts tombstones from the reserve, so that a pass fits again", async () => {

@@ -41,7 +41,7 @@ const MAX_MAP_BYTES = 48 << 20;
 const MAX_RESERVE_BYTES = 16 << 20;
 /** Disk space is short when it would not hold the partition this many times. */
 const SHORT_FACTOR = 1.5;
-/** Until a pass knows its size, sends leave it this share of the space that it started with. */
+/** Until a pass knows its size, sends leave it this share of the most space that was free since its start. */
 const KEPT_SHARE = 7 / 8;
 /** The readings of free space lag behind the writes, so a pass claims half as much again, up to this size. */
 const MAX_MARGIN_BYTES = 64 << 20;
@@ -85,6 +85,8 @@ export class Compactor {
   #neededBytes = Infinity;
   /** The disk space that sends must leave to the running pass. */
   #claimedBytes = 0;
+  /** The share of the free space that the running pass claims. 0 once it knows its size. */
+  #keptShare = 0;
   #spaceCheckMs = 0;
   #deferredStampMs = 0;
   #garbageBytes = Infinity;
@@ -146,6 +148,9 @@ export class Compactor {
         this.check();
       }
     }
+    if (this.#keptShare > 0) {
+      this.#claimShare();
+    }
     if (this.#claimedBytes > 0 && this.#spareBytes() < this.#claimedBytes) {
       return false;
     }
@@ -155,8 +160,10 @@ export class Compactor {
     );
   }
 
-  #claim(bytes: number): void {
-    this.#claimedBytes = bytes + Math.min(bytes / 2, MAX_MARGIN_BYTES);
+  /** The checkpoint of a pass can free the space that the pass needs, so the claim grows with the free space. */
+  #claimShare(): void {
+    const bytes = Math.min(this.#state.retainedBytes, this.#spareBytes() * this.#keptShare);
+    this.#claimedBytes = Math.max(this.#claimedBytes, withMargin(bytes));
   }
 
   #spareBytes(): number {
@@ -192,7 +199,7 @@ export class Compactor {
 
   /** Repeats a pass that did not fit. Followers of a quiescent group report their space only after an entry wakes it. */
   async #retry(): Promise<void> {
-    this.#claim(this.#neededBytes);
+    this.#claimedBytes = withMargin(this.#neededBytes);
     const isAwake = await this.#propose(EntryKind.trim, NO_TRIM, this.#term).then(
       () => sleep(2 * (this.#group.options?.heartbeatMs ?? 0), true, { ref: false }),
       // The next check tries again.
@@ -208,9 +215,8 @@ export class Compactor {
 
   async #run(): Promise<void> {
     const term = this.#term;
-    const spareBytes = this.#spareBytes();
-    const keptBytes = spareBytes > this.#neededBytes ? spareBytes : spareBytes * KEPT_SHARE;
-    this.#claim(Math.min(this.#state.retainedBytes, keptBytes));
+    this.#keptShare = this.#spareBytes() > this.#neededBytes ? 1 : KEPT_SHARE;
+    this.#claimShare();
     this.#neededBytes = Infinity;
     let index = 0;
     try {
@@ -237,6 +243,7 @@ export class Compactor {
       }
     } finally {
       this.#running = null;
+      this.#keptShare = 0;
       this.#claimedBytes = 0;
     }
   }
@@ -298,7 +305,8 @@ export class Compactor {
         room: (survivingBytes) => {
           neededBytes = survivingBytes;
           const roomBytes = survivingBytes <= reserveBytes ? Infinity : this.#spareBytes();
-          this.#claim(Math.min(survivingBytes, roomBytes));
+          this.#keptShare = 0;
+          this.#claimedBytes = withMargin(Math.min(survivingBytes, roomBytes));
           return roomBytes;
         },
         write: (payload) => {
@@ -364,6 +372,10 @@ export class Compactor {
       this.#hooks.onError?.(error);
     }
   }
+}
+
+function withMargin(bytes: number): number {
+  return bytes + Math.min(bytes / 2, MAX_MARGIN_BYTES);
 }
 
 function rejected(code: RejectionCode): MqError {
