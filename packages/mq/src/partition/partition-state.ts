@@ -43,8 +43,6 @@ export class PartitionState implements StateMachine<number> {
   onCheckpoint: ((step: number) => void) | null = null;
   /** Set once a consumer fetches from this replica, so that the leader reports each commit immediately. */
   isAwaited = false;
-  /** @internal */
-  mayDeferApply?: () => boolean;
   /** The retained index at the start of each backup in progress, lowest first. */
   readonly #holds: number[] = [];
   readonly #hasSpace: () => boolean;

@@ -74,8 +74,6 @@ export class Partition {
     this.#placeholder = new PlaceholderQueue(group, state, options);
     this.#producer = new ProduceHandler(group, state, options, this.#placeholder, this.#compactor);
     state.onChange = () => this.#wake();
-    // A follower must apply each checkpoint of a compaction before the next one.
-    state.mayDeferApply = () => !isCompacted(options());
   }
 
   /** True if this node is the leader and has applied all entries of earlier terms. */

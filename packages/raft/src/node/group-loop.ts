@@ -18,9 +18,6 @@ import type { WriteListener } from "./pipeline/write-stage.ts";
 /** Turns never overlap, and the core keeps no input, so all groups share these. */
 const OUTPUT = emptyOutput();
 const APPLIED = { kind: InputKind.applied, index: 0 };
-/** A follower that defers applying collects entries up to these limits. */
-const DEFER_BYTES = 8 << 10;
-const DEFER_MS = 250;
 
 /**
  * Runs a group in turns. A turn steps the core with everything that arrived since the last turn, executes the core's output, applies
@@ -43,9 +40,6 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   readonly #onError: (cause: unknown) => void;
   readonly #readFastPath: ReadFastPath<R>;
   #nextRetryMs = 0;
-  /** The time and the total of written bytes at which deferring ends. */
-  #deferUntilMs = 0;
-  #deferUntilBytes = 0;
   /** The last leader that was logged; 0 for none. */
   #leaderId = 0;
   /** The last other node that this one has followed; 0 for none. */
@@ -163,9 +157,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       this.#execute(output);
     }
     executor.endTurn();
-    if (!this.#defersApply(nowMs)) {
-      this.#apply(nowMs, wallMs, reads.queue.count > 0);
-    }
+    this.#apply(nowMs, wallMs, reads.queue.count > 0);
     if (reads.queue.count > 0 && (core.isRemoved || core.isForsaken(nowMs))) {
       // This node will never apply the entries that these reads are waiting for.
       reads.queue.failAll(availability.notLeader);
@@ -261,33 +253,13 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     }
   }
 
-  /**
-   * With many groups, applying one entry costs mostly cache misses, which several entries can share. No timer is needed: the log has
-   * an uncommitted entry, so its commit or an election starts another turn.
-   */
-  #defersApply(nowMs: number): boolean {
-    const { core, executor, reads, writes } = this.#parts;
-    const expectsCommit = core.role === Role.follower && core.commitIndex < core.lastIndex;
-    const isWithinLimits = nowMs < this.#deferUntilMs && writes.totalBytes < this.#deferUntilBytes;
-    const hasReaders = executor.isAwaited || reads.queue.count > 0;
-    return (
-      expectsCommit &&
-      isWithinLimits &&
-      !hasReaders &&
-      this.#stateMachine.mayDeferApply?.() === true
-    );
-  }
-
   #apply(nowMs: number, wallMs: number, isHurried: boolean): void {
-    const { applies, core, reads, writes } = this.#parts;
+    const { applies, core, reads } = this.#parts;
     const before = applies.appliedIndex;
     const hasMore =
       this.#times === null ? applies.run(isHurried) : this.#times.run(applies, isHurried);
     const index = applies.appliedIndex;
     if (index > before) {
-      // A backlog continues without a pause.
-      this.#deferUntilMs = index < core.commitIndex ? 0 : Math.floor(nowMs) + DEFER_MS;
-      this.#deferUntilBytes = writes.totalBytes + DEFER_BYTES;
       APPLIED.index = index;
       core.step(APPLIED, nowMs, wallMs);
     }

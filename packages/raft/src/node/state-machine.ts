@@ -115,9 +115,6 @@ export interface StateMachine<R = unknown> {
    */
   readonly isAwaited?: boolean;
 
-  /** Whether a busy follower may collect a few small entries before it applies them. Default false. @internal */
-  mayDeferApply?(): boolean;
-
   /**
    * True if members serve reads from their own state without a quorum. A file log then records the commit index about ten
    * times a second, without a sync, and a restarted member applies up to it before it finds a leader. Default false.

@@ -29,10 +29,6 @@ export class RegisterGroupMachine implements StateMachine<number> {
     }
   }
 
-  mayDeferApply(): boolean {
-    return this.firstRetainedIndex !== undefined;
-  }
-
   encodeResult(id: number): Buffer {
     const bytes = Buffer.alloc(WORD_BYTES);
     bytes.writeDoubleBE(id);
