@@ -97,6 +97,22 @@ test("a replica that failed, or could not start, is stopped before the next one 
   expect(events).toEqual(["started", "failed", "started", "failed", "started"]);
 });
 
+test("the backoff doubles for a replica that starts and then fails at the same entry", async () => {
+  const { counters, watched, start } = await watchedCluster();
+  const startsMs: number[] = [];
+  const failing: GroupKind = (...args) => {
+    const parts = watched(...args);
+    startsMs.push(performance.now());
+    counters.at(-1)!.failure = counters.length < 4 ? new Error("a fault") : null;
+    return parts;
+  };
+  const app = await start({ watched: failing });
+  await app.admin.groups.add(GROUP);
+  await app.increment(2).catch(() => {});
+  await until("the recovery", () => counters[3]?.value === 1);
+  expect(startsMs[3]! - startsMs[2]!).toBeGreaterThanOrEqual(4000);
+});
+
 test("a replica that moves away keeps its directory until the group is removed", async () => {
   const { events, start, state } = await watchedCluster(2);
   const app = await start();

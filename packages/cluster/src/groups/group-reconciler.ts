@@ -42,6 +42,8 @@ class ReconciledGroup {
   failure: Failure | null = null;
   /** This node has started a membership change, which may take effect even after an abort. Passes never skip such a replica. */
   hasChangedMembers = false;
+  /** Outlasts a successful start, because a replica that cannot apply an entry fails again soon after each one. */
+  #lastFailure: Failure | null = null;
 
   constructor(groupId: number, record: GroupRecord | null) {
     this.groupId = groupId;
@@ -50,9 +52,15 @@ class ReconciledGroup {
 
   /** The backoff starts at `retryMs` and doubles with each failure. */
   fail(revision: number, error: Error, retryMs: number): void {
-    const count = this.failure?.revision === revision ? this.failure.count + 1 : 1;
+    const nowMs = performance.now();
+    const last = this.#lastFailure;
+    const hasRecurred =
+      last?.error.message === error.message && nowMs < last.retryAtMs + MAX_PAUSE_MS;
+    const previous = hasRecurred ? last : this.failure;
+    const count = previous?.revision === revision ? previous.count + 1 : 1;
     const pauseMs = Math.min(MAX_PAUSE_MS, retryMs * 2 ** (count - 1));
-    this.failure = { revision, error, count, retryAtMs: performance.now() + pauseMs };
+    this.failure = { revision, error, count, retryAtMs: nowMs + pauseMs };
+    this.#lastFailure = this.failure;
   }
 
   /** Whether a step failed at this revision and its backoff has not expired. */
