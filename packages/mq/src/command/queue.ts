@@ -52,7 +52,7 @@ export interface QueueSettings {
    * about 200,000 finished jobs of a queue, and only while the topic has their messages. It requires feature level 4.
    * Default: none are kept, as with null.
    *
-   * `list` returns them newest first, and their `dueMs` is the time at which they ended. A removed job counts as
+   * `listAny` returns them newest first, and their `dueMs` is the time at which they ended. A removed job counts as
    * canceled, and a replaced one is not kept.
    */
   readonly keepFinishedMs?: number | null;
