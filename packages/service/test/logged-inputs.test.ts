@@ -75,7 +75,7 @@ describe("state in memory", () => {
     await (await cluster.connect(Versioned)).draw();
     await expect
       .poll(() => [1, 2, 3].map((id) => cluster.logOf(id)).join())
-      .toContain("To continue with this replica's state");
+      .toContain("group stopped");
   });
 
   test("keeps its past when a write changes across a clean restart", async () => {
@@ -295,17 +295,19 @@ describe("state in memory", () => {
 describe('state: "sqlite"', NEEDS_SQLITE, () => {
   const V1 = notes("inputs", [TABLE], addSame);
 
-  test("stops a replica before it stores the failure of a write that needs its migration", async () => {
+  test("by default stops a replica before it stores the failure of a write that needs its migration", async () => {
     const cluster = await Cluster.start(V1, 3);
     const client = await cluster.connect(V1);
     await client.add(1);
     await cluster.settled();
     await cluster.lead(1);
-    await cluster.run(3, notes("inputs", [TABLE, COLUMN], addWithToken));
+    const V2 = notes("inputs", [TABLE, COLUMN], addWithToken);
+    await cluster.run(3, { ...V2, ignoreDivergence: undefined });
     await client.add(2);
     await expect
       .poll(() => cluster.logOf(3))
       .toContain("add has changed, and fails before the migrations");
+    expect(cluster.logOf(3)).not.toContain("ignoring a divergence");
     await cluster.deploy(V1, [3]);
     await cluster.lead(3);
     expect(await client.count()).toBe(2);

@@ -184,7 +184,6 @@ test("state in memory reports a random value that no result shows, and a change 
 test("a leader that is found to differ while its group is quiescent transfers leadership", async () => {
   const Line = defineService({
     name: "line",
-    ignoreDivergence: false,
     state: () => [] as string[],
     methods: ({ write, read }) => ({
       join: write(z.string(), (line, name) => void line.push(name)),

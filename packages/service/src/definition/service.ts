@@ -180,7 +180,8 @@ export interface ReplicatedOptions<State, M extends Methods> {
   /**
    * Keeps a replica running and leading although it differs from the others. It only logs the difference, so acknowledged writes
    * may be lost. Set it to start a service whose replicas have stopped with DT_SERVICE_DIVERGED, and undo that afterwards.
-   * Default: false with `database` or if a write has a `version`, and true otherwise.
+   * Default: false with `database` or if a write has a `version`. Otherwise, a replica only logs results that differ. It
+   * stops if a changed write fails before its migration, and serves no call until a restart if it differs from a majority.
    */
   readonly ignoreDivergence?: boolean | undefined;
 }
@@ -209,14 +210,15 @@ export interface ReplicatedService<M extends Methods = Methods> {
 /** Any result of `defineService`. */
 export type Service<M extends Methods = Methods> = RpcService<M> | ReplicatedService<M>;
 
-/** A definition that 0.3.0 accepted keeps running, because its replicas may differ harmlessly, as in a result of `Date.now()`. */
-export function ignoresDivergence({
-  ignoreDivergence,
-  database,
-  methods,
-}: ReplicatedService): boolean {
+/**
+ * Whether every divergence is final. It is not for a definition that 0.3.0 accepted, because its replicas may differ
+ * harmlessly, as in a result of `Date.now()`.
+ */
+export function isStrict({ ignoreDivergence, database, methods }: ReplicatedService): boolean {
+  if (ignoreDivergence !== undefined) {
+    return !ignoreDivergence;
+  }
   return (
-    ignoreDivergence ??
-    (database === undefined && Object.values(methods).every(({ version }) => version === undefined))
+    database !== undefined || Object.values(methods).some(({ version }) => version !== undefined)
   );
 }

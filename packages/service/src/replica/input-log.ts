@@ -142,7 +142,7 @@ export class InputLog {
     const isPremature = outcome.failure?.code === FAILED && progress.fit === Fit.newer;
     if (isPremature && !isOld && payload.f !== this.#sources.get(method.run)) {
       const what = `${name} has changed, and fails before the migrations of this version have run`;
-      this.#runner.stop(progress.diverged(what, ON_THE_LEADER, outcome.failure.cause));
+      this.#runner.stop(progress.diverged(what, ON_THE_LEADER, outcome.failure.cause), true);
     }
     return this.#record(index, outcome);
   }

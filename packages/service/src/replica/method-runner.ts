@@ -1,7 +1,7 @@
 // Hot path: per write. Bench: apps/bench service.
 import type { Logger } from "@dt/raft";
 import type { ServiceError } from "@dt/rpc";
-import { ignoresDivergence, type ReplicatedService } from "../definition/service.ts";
+import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { encodeValue } from "../definition/values.ts";
 import { asRejection, isUnexpected, type MethodError, Rejection, UNAVAILABLE } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
@@ -89,9 +89,9 @@ export class MethodRunner {
     return rejection;
   }
 
-  /** Throws `err`, which stops the replica, unless the service ignores divergence. */
-  stop(err: MethodError): void {
-    if (!ignoresDivergence(this.#service)) {
+  /** Throws `err`, which stops the replica, unless the service ignores divergence. A lost write is ignored only on request. */
+  stop(err: MethodError, losesWrite: boolean = false): void {
+    if (losesWrite ? this.#service.ignoreDivergence !== true : isStrict(this.#service)) {
       throw err;
     }
     if (!this.#hasIgnored) {

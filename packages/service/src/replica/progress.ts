@@ -1,4 +1,4 @@
-import { ignoresDivergence, type ReplicatedService } from "../definition/service.ts";
+import type { ReplicatedService } from "../definition/service.ts";
 import { DIVERGED, MethodError, VERSION } from "../errors.ts";
 import {
   capabilitiesOf,
@@ -115,17 +115,15 @@ export class Progress {
   }
 
   otherVersion(what: string, remedy: string = "Start a version that has it"): MethodError {
-    const message = `the data of ${this.#service.name} needs ${what}, which this version lacks or has changed. ${remedy}`;
+    const message =
+      `the data of ${this.#service.name} needs ${what}, which this version lacks or has changed. ${remedy}. ` +
+      "To start a stopped replica with its own state instead, set ignoreDivergence to true in defineService";
     return new MethodError(VERSION, message, { mayHaveExecuted: true });
   }
 
   /** `remedy` is the way out that loses nothing. */
   diverged(what: string, remedy: string, cause?: unknown): MethodError {
-    const message =
-      `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}` +
-      (ignoresDivergence(this.#service)
-        ? ""
-        : ". To continue with this replica's state instead, set ignoreDivergence in defineService");
+    const message = `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}`;
     return new MethodError(DIVERGED, message, { cause, mayHaveExecuted: true });
   }
 

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger, StateMachine } from "@dt/raft";
-import { ignoresDivergence, type ReplicatedService } from "../definition/service.ts";
+import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { MemoryBackend } from "../memory/memory-backend.ts";
 import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
 import type { Backend, Storage } from "./backend.ts";
@@ -41,12 +41,9 @@ export class Replica {
     const { name, state } = service;
     this.service = service;
     this.#logger = logger;
-    this.#outvotedFile = directory === null ? null : join(directory, OUTVOTED_FILE);
-    if (
-      this.#outvotedFile !== null &&
-      !ignoresDivergence(service) &&
-      existsSync(this.#outvotedFile)
-    ) {
+    this.#outvotedFile =
+      directory === null || !isStrict(service) ? null : join(directory, OUTVOTED_FILE);
+    if (this.#outvotedFile !== null && existsSync(this.#outvotedFile)) {
       this.outvotedIndex = Number(readFileSync(this.#outvotedFile, "utf8")) || 1;
     }
     const progress = new Progress(service, shard);
@@ -89,8 +86,9 @@ export class Replica {
     this.backend.close();
   }
 
+  /** A replica that has differed never counts toward a majority again, so a majority always keeps serving. */
   #onOutvoted(index: number): void {
-    if (this.outvotedIndex > 0 || ignoresDivergence(this.service)) {
+    if (this.outvotedIndex > 0 || this.service.ignoreDivergence === true) {
       return;
     }
     this.outvotedIndex = index;
@@ -155,7 +153,7 @@ function withoutWrongSnapshots(storage: Storage, replica: Replica): Storage {
   const guard =
     <T>(take: (level: number) => T) =>
     (level: number): T => {
-      if (replica.outvotedIndex > 0) {
+      if (replica.outvotedIndex > 0 && isStrict(replica.service)) {
         throw replica.progress.diverged("its digest is not the majority's", "Replace the node");
       }
       return take(level);
