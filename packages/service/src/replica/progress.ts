@@ -115,15 +115,15 @@ export class Progress {
   }
 
   otherVersion(what: string, remedy: string = "Start a version that has it"): MethodError {
-    const message =
-      `the data of ${this.#service.name} needs ${what}, which this version lacks or has changed. ${remedy}. ` +
-      "To start a stopped replica with its own state instead, set ignoreDivergence to true in defineService";
+    const message = `the data of ${this.#service.name} needs ${what}, which this version lacks or has changed. ${remedy}`;
     return new MethodError(VERSION, message, { mayHaveExecuted: true });
   }
 
   /** `remedy` is the way out that loses nothing. */
   diverged(what: string, remedy: string, cause?: unknown): MethodError {
-    const message = `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}`;
+    const message =
+      `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}. ` +
+      "To start a stopped replica with its own state instead, set ignoreDivergence to true in defineService";
     return new MethodError(DIVERGED, message, { cause, mayHaveExecuted: true });
   }
 
