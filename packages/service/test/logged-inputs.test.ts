@@ -22,7 +22,7 @@ const payWith = (fee: number) => (state: Wallet, price: number) => (state.balanc
 
 function wallet(
   pay: (write: Write) => Method<number, number>,
-  options: { migrations?: ((state: Wallet) => void)[]; ignoreDivergence?: boolean } = {},
+  options: { migrations?: ((state: Wallet) => void)[]; ignoreDivergence?: boolean | undefined } = {},
 ) {
   return defineService({
     name: "wallet",
@@ -63,6 +63,54 @@ describe("state in memory", () => {
         [1, 2, 3].filter((id) => cluster.logOf(id).includes("ignoring a divergence")).length >= 2,
     );
     expect(await client.next()).toBeGreaterThan(first);
+  });
+
+  test("by default keeps its quorum when an edited write throws on purpose while a migration is pending", async () => {
+    const before = (state: Wallet, price: number) => {
+      if (price > state.balance) {
+        throw new Error("too expensive");
+      }
+      return (state.balance -= price);
+    };
+    const after = (state: Wallet, price: number) => {
+      if (price > state.balance) {
+        throw new Error(`${price} is too expensive`);
+      }
+      return (state.balance -= price);
+    };
+    const V1 = wallet((write) => write(z.int(), before), { ignoreDivergence: undefined });
+    const V2 = wallet((write) => write(z.int(), after), {
+      ignoreDivergence: undefined,
+      migrations: [(state) => void (state.balance += 0)],
+    });
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.pay(1);
+    await cluster.run(2, V2);
+    await cluster.run(3, V2);
+    await cluster.lead(1);
+    await expect(client.pay(1000)).rejects.toMatchObject({ code: "DT_SERVICE_FAILED" });
+    expect(await client.pay(1)).toBe(98);
+    await cluster.settled();
+    expect(cluster.logOf(2) + cluster.logOf(3)).not.toContain("DT_RAFT_APPLY_FAILED");
+  });
+
+  test("by default stops a replica whose changed write lacks a field of its migration", async () => {
+    type Audited = Wallet & { prices: number[] };
+    const V1 = withFee(0, { ignoreDivergence: undefined });
+    const audit = (state: Wallet, price: number) => (state as Audited).prices.push(price);
+    const V2 = wallet((write) => write(z.int(), audit), {
+      ignoreDivergence: undefined,
+      migrations: [(state) => void Object.assign(state, { prices: [] })],
+    });
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.pay(1);
+    await cluster.run(3, V2);
+    await cluster.lead(1);
+    await client.pay(1);
+    await expect.poll(() => cluster.logOf(3)).toContain("DT_RAFT_APPLY_FAILED");
+    expect(cluster.logOf(3)).toContain("pay has changed, and fails before the migrations");
   });
 
   test("stops by default once a write has a version", async () => {

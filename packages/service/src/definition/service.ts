@@ -181,7 +181,8 @@ export interface ReplicatedOptions<State, M extends Methods> {
    * Keeps a replica running and leading although it differs from the others. It only logs the difference, so acknowledged writes
    * may be lost. Set it to start a service whose replicas have stopped with DT_SERVICE_DIVERGED, and undo that afterwards.
    * Default: false with `database` or if a write has a `version`. Otherwise, a replica only logs results that differ. It
-   * stops if a changed write fails before its migration, and serves no call until a restart if it differs from a majority.
+   * stops if a changed write fails with a SQL error or a TypeError before its migration. If it differs from a majority, it
+   * serves no call until a restart.
    */
   readonly ignoreDivergence?: boolean | undefined;
 }

@@ -142,7 +142,8 @@ export class InputLog {
     const isPremature = outcome.failure?.code === FAILED && progress.fit === Fit.newer;
     if (isPremature && !isOld && payload.f !== this.#sources.get(method.run)) {
       const what = `${name} has changed, and fails before the migrations of this version have run`;
-      this.#runner.stop(progress.diverged(what, ON_THE_LEADER, outcome.failure.cause), true);
+      const { cause } = outcome.failure;
+      this.#runner.stop(progress.diverged(what, ON_THE_LEADER, cause), suggestsOldSchema(cause));
     }
     return this.#record(index, outcome);
   }
@@ -237,4 +238,14 @@ export class InputLog {
     progress.index = index;
     return bytes;
   }
+}
+
+/**
+ * Whether a write's error, or its direct cause, is what a missing table, column or field produces. An error that the write
+ * throws on purpose probably occurs on every replica, and stopping for it would cost the quorum.
+ */
+function suggestsOldSchema(error: unknown): boolean {
+  return [error, error instanceof Error ? error.cause : undefined].some(
+    (each) => each instanceof TypeError || (each instanceof Error && "errcode" in each),
+  );
 }
