@@ -1,8 +1,13 @@
 import { Option } from "commander";
-import { printableLines } from "./terminal.ts";
+import type { CliContext } from "./cli-context.ts";
+import { print, printableLines } from "./terminal.ts";
 
 export const OUTPUT_FORMATS = ["table", "json", "raw"] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
+
+export interface OutputOptions {
+  readonly output: OutputFormat;
+}
 
 /** The `--output` option. By default, a command prints a table or JSON. */
 export function outputOption(
@@ -10,6 +15,16 @@ export function outputOption(
   format: string = "table",
 ): Option {
   return new Option("-o, --output <format>", "output format").choices(formats).default(format);
+}
+
+/** Prints `json` with `-o json`, and otherwise the text. */
+export function printOutput(
+  { terminal }: CliContext,
+  { output }: OutputOptions,
+  json: unknown,
+  text: () => string,
+): Promise<void> {
+  return print(terminal.stdout, output === "json" ? formatJson(json) : text());
 }
 
 /** Formats plain text columns under an uppercase header. Escapes control characters. */

@@ -7,8 +7,8 @@ import type { CliContext } from "../cli-context.ts";
 import { type ConnectOptions, withCluster } from "../client/connect.ts";
 import { warnOfOldLeader } from "../client/old-leader.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
-import { formatJson, formatTable } from "../output.ts";
-import { print, warn } from "../terminal.ts";
+import { formatTable, printOutput } from "../output.ts";
+import { warn } from "../terminal.ts";
 import { notes } from "../help-notes.ts";
 
 interface AuditOptions extends AdminCommandOptions {
@@ -64,10 +64,7 @@ async function showAudit(context: CliContext, options: AuditOptions): Promise<vo
     record.detail,
   ]);
   const head = ["time", "user", "action", "target", "outcome", "detail"];
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson(records) : formatTable(head, rows),
-  );
+  await printOutput(context, options, records, () => formatTable(head, rows));
 }
 
 async function noteReveal(context: CliContext, command: Command): Promise<void> {

@@ -12,7 +12,7 @@ import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { withCluster } from "../client/connect.ts";
 import { CliExit } from "../exit-code.ts";
 import { trimKey } from "../kv/trim-key.ts";
-import { formatJson, formatTable, type OutputFormat } from "../output.ts";
+import { formatTable, type OutputOptions, printOutput } from "../output.ts";
 import { print } from "../terminal.ts";
 import { positiveInteger } from "../arguments.ts";
 
@@ -71,9 +71,7 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .description("show the permissions of one role or of all roles")
     .argument("[role]", "role name")
     .action((role: string | undefined, options: AdminCommandOptions) =>
-      show(context, options, (permissions) =>
-        printRoles(context, options.output, permissions, role),
-      ),
+      show(context, options, (permissions) => printRoles(context, options, permissions, role)),
     );
   spaceCommand(auth, "grant")
     .description(
@@ -157,9 +155,9 @@ async function userCommand(
   user: string | undefined,
   options: UserOptions,
 ): Promise<void> {
-  const { add, remove, output } = options;
+  const { add, remove } = options;
   if (user === undefined || add.length + remove.length === 0) {
-    await show(context, options, (permissions) => printUsers(context, output, permissions, user));
+    await show(context, options, (permissions) => printUsers(context, options, permissions, user));
     return;
   }
   // A role may be assigned before its first grant, so an unknown role is not an error.
@@ -178,7 +176,7 @@ async function quotaCommand(
   prefix: string,
   options: QuotaOptions,
 ): Promise<void> {
-  const { keys: maxKeys, bytes: maxBytes, group: groupId, output, remove } = options;
+  const { keys: maxKeys, bytes: maxBytes, group: groupId, remove } = options;
   if (remove || maxKeys !== undefined || maxBytes !== undefined) {
     const key = trimKey(prefix);
     await change(context, options, async (acl) => {
@@ -203,11 +201,8 @@ async function quotaCommand(
     quota.maxBytes || "any",
     quota.groupId,
   ]);
-  await print(
-    context.terminal.stdout,
-    output === "json"
-      ? formatJson(quotas)
-      : formatTable(["prefix", "keys", "bytes", "group"], rows),
+  await printOutput(context, options, quotas, () =>
+    formatTable(["prefix", "keys", "bytes", "group"], rows),
   );
 }
 
@@ -217,16 +212,16 @@ async function canI(
   key: string,
   options: SpaceOptions & { readonly as?: string },
 ): Promise<void> {
-  const { as: user, output } = options;
+  const { as: user } = options;
   const response = await withCluster(context, options, true, (client) =>
     new ClusterAcl(client).canI({ right, key: trimKey(key), of: spaceOf(options), user }),
   );
   const { isAllowed, reason } = response;
-  await print(
-    context.terminal.stdout,
-    output === "json"
-      ? formatJson(response)
-      : `${isAllowed ? "yes" : "no"}: ${response.user}: ${reason}\n`,
+  await printOutput(
+    context,
+    options,
+    response,
+    () => `${isAllowed ? "yes" : "no"}: ${response.user}: ${reason}\n`,
   );
   if (!isAllowed) {
     context.exitCode = CliExit.failed;
@@ -242,10 +237,7 @@ async function change(
     run(new ClusterAcl(client)),
   );
   const isChanged = revision > 0;
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson({ isChanged }) : isChanged ? "done\n" : "no change\n",
-  );
+  await printOutput(context, options, { isChanged }, () => (isChanged ? "done\n" : "no change\n"));
 }
 
 function readRules(context: CliContext, options: AdminCommandOptions): Promise<AclRules> {
@@ -268,25 +260,19 @@ async function show(
 }
 
 function printUsers(
-  { terminal }: CliContext,
-  output: OutputFormat,
+  context: CliContext,
+  options: OutputOptions,
   { users }: AclRules,
   only: string | undefined,
 ): Promise<void> {
   const shown = users.filter(({ name }) => only === undefined || name === only);
-  const text =
-    output === "json"
-      ? formatJson(shown)
-      : formatTable(
-          ["user", "roles"],
-          shown.map(({ name, roles }) => [name, roles.join(", ")]),
-        );
-  return print(terminal.stdout, text);
+  const rows = shown.map(({ name, roles }) => [name, roles.join(", ")]);
+  return printOutput(context, options, shown, () => formatTable(["user", "roles"], rows));
 }
 
 function printRoles(
-  { terminal }: CliContext,
-  output: OutputFormat,
+  context: CliContext,
+  options: OutputOptions,
   { roles }: AclRules,
   only: string | undefined,
 ): Promise<void> {
@@ -299,8 +285,7 @@ function printRoles(
       isTopic ? "topics" : groupId,
     ]),
   );
-  return print(
-    terminal.stdout,
-    output === "json" ? formatJson(shown) : formatTable(["role", "right", "prefix", "group"], rows),
+  return printOutput(context, options, shown, () =>
+    formatTable(["role", "right", "prefix", "group"], rows),
   );
 }

@@ -3,8 +3,7 @@ import { restoreBackup, type RestoredNode } from "@dt/cluster";
 import { formatMembers } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import type { CliContext } from "../cli-context.ts";
-import { formatJson } from "../output.ts";
-import { print } from "../terminal.ts";
+import { printOutput } from "../output.ts";
 import { backupOptions } from "./backup-options.ts";
 import { describeOmissions, NEVER_SAVED } from "./omission-text.ts";
 
@@ -19,10 +18,11 @@ interface RestoreOptions {
 
 /** Creates the data directory for one node of a new cluster. */
 export async function restoreCommand(
-  { terminal }: CliContext,
+  context: CliContext,
   file: string,
   options: RestoreOptions,
 ): Promise<void> {
+  const { terminal } = context;
   const done = await restoreBackup(resolve(terminal.cwd, file), {
     ...options,
     ...backupOptions(terminal, file),
@@ -30,10 +30,7 @@ export async function restoreCommand(
     nodeId: options.node,
     dataDir: resolve(terminal.cwd, options.data),
   });
-  await print(
-    terminal.stdout,
-    options.output === "json" ? formatJson(done) : describe(file, options, done),
-  );
+  await printOutput(context, options, done, () => describe(file, options, done));
 }
 
 function describe(

@@ -16,7 +16,7 @@ import { type ConnectOptions, withCluster } from "../client/connect.ts";
 import { CliExit } from "../exit-code.ts";
 import { adviceOn, nameCall } from "../failure.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
-import { formatJson } from "../output.ts";
+import { printOutput } from "../output.ts";
 import { print } from "../terminal.ts";
 import { backupOptions } from "./backup-options.ts";
 import { describeOmissions } from "./omission-text.ts";
@@ -41,7 +41,7 @@ export async function saveCommand(
   const all = { ...options, ...backupOptions(terminal, file) };
   try {
     const saved = await writeBackup(path, all, (writer) => writeGroups(context, writer, all));
-    await print(terminal.stdout, options.output === "json" ? formatJson(saved) : describe(saved));
+    await printOutput(context, options, saved, () => describe(saved));
     await print(terminal.stderr, describeMissing(saved));
     if (saved.leftOut.some(({ reason }) => reason === UNREADABLE_GROUP)) {
       context.exitCode = CliExit.failed;

@@ -1,20 +1,16 @@
 import { resolve } from "node:path";
 import { verifyBackup, type VerifiedBackup } from "@dt/cluster";
 import type { CliContext } from "../cli-context.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatJson, formatTable, type OutputOptions } from "../output.ts";
 import { print } from "../terminal.ts";
 import { backupOptions } from "./backup-options.ts";
 import { describeOmissions, NEVER_SAVED } from "./omission-text.ts";
-
-interface VerifyOptions {
-  readonly output: "table" | "json";
-}
 
 /** Verifies a backup, and prints what it contains and omits. */
 export async function verifyCommand(
   { terminal }: CliContext,
   file: string,
-  { output }: VerifyOptions,
+  { output }: OutputOptions,
 ): Promise<void> {
   const found = await verifyBackup(resolve(terminal.cwd, file), backupOptions(terminal, file));
   await print(terminal.stdout, output === "json" ? formatJson(found) : format(found));

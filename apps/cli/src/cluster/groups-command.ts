@@ -9,7 +9,7 @@ import {
 import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatJson, formatTable, printOutput } from "../output.ts";
 import { print } from "../terminal.ts";
 import {
   adminCommand,
@@ -166,14 +166,14 @@ async function removeGroup(
     );
   });
   const left = groups.find((each) => each.groupId === groupId);
-  const { stdout } = context.terminal;
   const nodes = left?.nodes.map(({ nodeId }) => nodeId) ?? [];
   const rest = nodes.length === 0 ? "" : `; still in progress on node ${nodes.join(", ")}`;
-  await print(
-    stdout,
-    options.output === "json"
-      ? formatJson({ groupId, state: "removed", nodes })
-      : `removed group ${groupId}${rest}. A node that is down deletes its data when it restarts\n`,
+  await printOutput(
+    context,
+    options,
+    { groupId, state: "removed", nodes },
+    () =>
+      `removed group ${groupId}${rest}. A node that is down deletes its data when it restarts\n`,
   );
 }
 

@@ -4,7 +4,7 @@ import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { describeFailure, isCallError } from "../failure.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatTable, printOutput } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";
 import {
   adminCommand,
@@ -184,8 +184,7 @@ async function show(
   if (view === null) {
     return;
   }
-  const { stdout } = context.terminal;
-  await print(stdout, options.output === "json" ? formatJson(view) : format(view));
+  await printOutput(context, options, view, () => format(view));
 }
 
 /**

@@ -13,8 +13,7 @@ import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import { describeFailure, nameCall } from "../failure.ts";
-import { formatJson, formatTable } from "../output.ts";
-import { print } from "../terminal.ts";
+import { formatTable, printOutput } from "../output.ts";
 import {
   adminCommand,
   lookAnyway,
@@ -136,7 +135,7 @@ async function drainNode(
 }
 
 async function balance(context: CliContext, options: BalanceOptions): Promise<void> {
-  const { dryRun: isTrial, leaders: leadersOnly, output } = options;
+  const { dryRun: isTrial, leaders: leadersOnly } = options;
   const moves = await withAdmin(context, options, isTrial, async (admin) => {
     const made = await admin.balance({ isTrial, leadersOnly });
     if (!isTrial || made.length === 0) {
@@ -151,7 +150,7 @@ async function balance(context: CliContext, options: BalanceOptions): Promise<vo
   ]);
   const text =
     rows.length === 0 ? "nothing to move\n" : formatTable(["group", "members", "leader"], rows);
-  await print(context.terminal.stdout, output === "json" ? formatJson(moves) : text);
+  await printOutput(context, options, moves, () => text);
 }
 
 /** Continues after a failure, because the cause, such as a node that is down, may be gone by the next round. */
@@ -171,8 +170,8 @@ async function keepBalanced(
 const HEAD = ["node", "address", "role", "state", "groups", "leads"];
 
 async function printNodes(
-  { terminal }: CliContext,
-  { output }: AdminCommandOptions,
+  context: CliContext,
+  options: AdminCommandOptions,
   clusterStatus: ClusterStatus,
 ): Promise<void> {
   const { nodes } = clusterStatus;
@@ -188,11 +187,11 @@ async function printNodes(
     node.leads,
     ...labels.map((label) => node[label] ?? "-"),
   ]);
-  await print(
-    terminal.stdout,
-    output === "json"
-      ? formatJson(nodes)
-      : formatTable([...HEAD, ...labels], rows) + describeDomains(clusterStatus),
+  await printOutput(
+    context,
+    options,
+    nodes,
+    () => formatTable([...HEAD, ...labels], rows) + describeDomains(clusterStatus),
   );
 }
 

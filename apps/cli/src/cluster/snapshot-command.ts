@@ -6,8 +6,7 @@ import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import type { Endpoints } from "../client/endpoints.ts";
 import { CliExit } from "../exit-code.ts";
-import { formatJson, formatTable, outputOption } from "../output.ts";
-import { print } from "../terminal.ts";
+import { formatTable, outputOption, printOutput } from "../output.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "./admin.ts";
 
@@ -52,8 +51,7 @@ async function takeSnapshots(context: CliContext, options: AdminCommandOptions):
       }),
     );
   const responses = await withClient(context, options, ask);
-  const { stdout } = context.terminal;
-  await print(stdout, options.output === "json" ? formatJson(responses) : format(responses));
+  await printOutput(context, options, responses, () => format(responses));
   if (responses.some(({ reason }) => reason !== "")) {
     context.exitCode = CliExit.failed;
   }

@@ -3,7 +3,7 @@ import { nodeJson } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withStore, type ConnectOptions } from "../client/connect.ts";
-import { formatJson, formatTable, type OutputFormat } from "../output.ts";
+import { formatJson, formatTable, type OutputFormat, printOutput } from "../output.ts";
 import { print } from "../terminal.ts";
 import { listPages } from "./list-pages.ts";
 import { keyName, NODE_HEAD, nodeRow } from "./node-text.ts";
@@ -33,7 +33,7 @@ export async function listKeys(
       { isLong: true, isRead: true },
     );
     count = keys.length;
-    await print(stdout, output === "json" ? formatJson(keys) : formatKeys(keys));
+    await printOutput(context, options, keys, () => formatKeys(keys));
   } else {
     const entries = await withStore(
       context,

@@ -2,30 +2,23 @@ import { relative } from "node:path";
 import { verifyLogs, type LogVerification, type VerifiedCopy } from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
-import { formatJson, formatTable } from "../output.ts";
-import { print } from "../terminal.ts";
+import { formatTable, type OutputOptions, printOutput } from "../output.ts";
 import { findDataDirectory } from "./data-directory.ts";
 import { withSegmentBar } from "./segment-bar.ts";
-
-interface VerifyOptions {
-  readonly output: "table" | "json";
-}
 
 export async function verifyDirectories(
   context: CliContext,
   names: readonly string[],
-  options: VerifyOptions,
+  options: OutputOptions,
 ): Promise<void> {
-  const { cwd, stdout, stderr } = context.terminal;
+  const { cwd, stderr } = context.terminal;
   const directories = names.map((name) => findDataDirectory(cwd, name));
   const groups = await withSegmentBar(stderr, "segments", (fileSystem, onProgress) =>
     verifyLogs(directories, fileSystem, onProgress),
   );
-  const text =
-    options.output === "json"
-      ? formatJson(groups)
-      : groups.map((group) => describeGroup(group, directories.length, cwd)).join("\n");
-  await print(stdout, text);
+  await printOutput(context, options, groups, () =>
+    groups.map((group) => describeGroup(group, directories.length, cwd)).join("\n"),
+  );
   if (!groups.every(isSound)) {
     context.exitCode = CliExit.failed;
   }

@@ -3,8 +3,7 @@ import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { type ConnectOptions, withCluster } from "../client/connect.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
-import { formatJson, formatTable } from "../output.ts";
-import { print } from "../terminal.ts";
+import { formatTable, printOutput } from "../output.ts";
 import { parseFrom } from "./consume.ts";
 import { wholeNumber } from "../arguments.ts";
 
@@ -59,11 +58,8 @@ async function listGroups(context: CliContext, options: AdminCommandOptions): Pr
     partitions.length,
     lagOf(partitions),
   ]);
-  await print(
-    context.terminal.stdout,
-    options.output === "json"
-      ? formatJson(groups)
-      : formatTable(["group", "members", "partitions", "lag"], rows),
+  await printOutput(context, options, groups, () =>
+    formatTable(["group", "members", "partitions", "lag"], rows),
   );
 }
 
@@ -82,22 +78,16 @@ async function describeGroup(
     each.clientId || each.memberId || "-",
   ]);
   const head = ["topic", "partition", "offset", "end", "lag", "member"];
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson(overview) : formatTable(head, rows),
-  );
+  await printOutput(context, options, overview, () => formatTable(head, rows));
 }
 
 async function deleteGroup(
   context: CliContext,
   group: string,
-  { output, ...options }: AdminCommandOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
   await withGroups(context, options, false, (all) => all.delete(group));
-  await print(
-    context.terminal.stdout,
-    output === "json" ? formatJson({ group, state: "deleted" }) : `deleted ${group}\n`,
-  );
+  await printOutput(context, options, { group, state: "deleted" }, () => `deleted ${group}\n`);
 }
 
 async function seek(
@@ -106,15 +96,12 @@ async function seek(
   topic: string,
   options: SeekOptions,
 ): Promise<void> {
-  const { to, partition, output } = options;
+  const { to, partition } = options;
   const positions = await withGroups(context, options, false, (all) =>
     all.seek(group, topic, to, partition),
   );
-  await print(
-    context.terminal.stdout,
-    output === "json"
-      ? formatJson({ group, topic, partitions: positions })
-      : positions.map((each) => `partition ${each.partition} offset ${each.offset}\n`).join(""),
+  await printOutput(context, options, { group, topic, partitions: positions }, () =>
+    positions.map((each) => `partition ${each.partition} offset ${each.offset}\n`).join(""),
   );
 }
 

@@ -5,7 +5,7 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
-import { formatJson, formatTable, outputOption } from "../output.ts";
+import { formatJson, formatTable, outputOption, printOutput } from "../output.ts";
 import { print, printable, warn } from "../terminal.ts";
 import { messageJson, shorten } from "./format-message.ts";
 import { registerJobControl } from "./job-control.ts";
@@ -102,11 +102,11 @@ async function cancelJob(
   if (!isCanceled) {
     throw noJob(`job ${JSON.stringify(id)} is running, finished, canceled or unknown`);
   }
-  await print(
-    context.terminal.stdout,
-    options.output === "json"
-      ? formatJson({ topic, queue, id, isCanceled })
-      : `canceled ${printable(id)}\n`,
+  await printOutput(
+    context,
+    options,
+    { topic, queue, id, isCanceled },
+    () => `canceled ${printable(id)}\n`,
   );
 }
 
@@ -157,11 +157,11 @@ async function retryLetters(
   const count = await withMq(context, options, false, (mq) =>
     mq.retryDeadLetters(topic, filterOf(options)),
   );
-  await print(
-    context.terminal.stdout,
-    options.output === "json"
-      ? formatJson({ topic, count })
-      : `sent ${count} dead letter${count === 1 ? "" : "s"} back\n`,
+  await printOutput(
+    context,
+    options,
+    { topic, count },
+    () => `sent ${count} dead letter${count === 1 ? "" : "s"} back\n`,
   );
 }
 

@@ -7,7 +7,7 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
-import { formatJson, formatTable, outputOption } from "../output.ts";
+import { formatJson, formatTable, outputOption, printOutput } from "../output.ts";
 import { print, printable, printableLines, warn } from "../terminal.ts";
 import { messageJson, shorten } from "./format-message.ts";
 import { checkQueue, withMq } from "./with-mq.ts";
@@ -127,11 +127,11 @@ export function registerJobControl(job: Command, context: CliContext): void {
               message: `job ${JSON.stringify(text)} is ${method === "cancel" ? "" : "running, "}finished or unknown`,
             });
           }
-          await print(
-            context.terminal.stdout,
-            options.output === "json"
-              ? formatJson({ topic, queue, job: text, outcome })
-              : `${outcome} ${printable(text)}\n`,
+          await printOutput(
+            context,
+            options,
+            { topic, queue, job: text, outcome },
+            () => `${outcome} ${printable(text)}\n`,
           );
         },
       );
@@ -174,11 +174,11 @@ function addJob(
       warn(context.terminal.stderr, `${sent.outcome} ${position}\n`);
       await printResult(context, queue, sent, options);
     } else {
-      await print(
-        context.terminal.stdout,
-        options.output === "json"
-          ? formatJson({ ...sent, position })
-          : `${sent.outcome} ${position}\n`,
+      await printOutput(
+        context,
+        options,
+        { ...sent, position },
+        () => `${sent.outcome} ${position}\n`,
       );
     }
   });

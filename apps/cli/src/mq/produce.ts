@@ -7,9 +7,9 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError, fileError, messageOf } from "../cli-error.ts";
 import type { ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
-import { formatJson } from "../output.ts";
+import { printOutput } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
-import { print, warn, type Terminal } from "../terminal.ts";
+import { warn, type Terminal } from "../terminal.ts";
 import { parseMessage } from "./parse-message.ts";
 import { readLines } from "./read-lines.ts";
 import { withMq } from "./with-mq.ts";
@@ -83,10 +83,7 @@ export async function produce(
     }
   });
   const count = runs.reduce((sum, run) => sum + run.count, 0);
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson({ topic, count, stored: runs }) : describe(runs, count),
-  );
+  await printOutput(context, options, { topic, count, stored: runs }, () => describe(runs, count));
 }
 
 function describe(runs: readonly StoredRun[], count: number): string {

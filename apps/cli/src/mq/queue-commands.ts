@@ -2,8 +2,7 @@ import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
-import { formatJson, formatTable, outputOption } from "../output.ts";
-import { print } from "../terminal.ts";
+import { formatTable, outputOption, printOutput } from "../output.ts";
 import { parsePause } from "../amount.ts";
 import { registerQueueControl } from "./queue-control.ts";
 import { withMq } from "./with-mq.ts";
@@ -81,11 +80,8 @@ async function listQueues(
 ): Promise<void> {
   const queues = await withMq(context, options, true, (mq) => mq.queues(topic));
   const rows = queues.map(({ queue, left, open }) => [queue, left, open]);
-  await print(
-    context.terminal.stdout,
-    options.output === "json"
-      ? formatJson(queues)
-      : formatTable(["queue", "undelivered", "unfinished"], rows),
+  await printOutput(context, options, queues, () =>
+    formatTable(["queue", "undelivered", "unfinished"], rows),
   );
 }
 
@@ -96,10 +92,10 @@ async function deleteQueue(
   options: AdminCommandOptions,
 ): Promise<void> {
   const isDeleted = await withMq(context, options, false, (mq) => mq.deleteQueue(topic, queue));
-  await print(
-    context.terminal.stdout,
-    options.output === "json"
-      ? formatJson({ topic, queue, isDeleted })
-      : `${isDeleted ? "deleted" : "no such queue:"} ${queue}\n`,
+  await printOutput(
+    context,
+    options,
+    { topic, queue, isDeleted },
+    () => `${isDeleted ? "deleted" : "no such queue:"} ${queue}\n`,
   );
 }

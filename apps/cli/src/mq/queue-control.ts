@@ -4,8 +4,7 @@ import { formatTime, parsePause } from "../amount.ts";
 import { positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
-import { formatJson, formatTable } from "../output.ts";
-import { print } from "../terminal.ts";
+import { formatTable, printOutput } from "../output.ts";
 import { checkQueue, withMq } from "./with-mq.ts";
 
 /** Commander turns a parser's null into an empty string. */
@@ -41,10 +40,7 @@ export function registerQueueControl(
           await (change?.(queue, options) ?? checkQueue(mq, topic, queueName));
           return queue.status();
         });
-        await print(
-          context.terminal.stdout,
-          options.output === "json" ? formatJson(status) : formatStatus(status),
-        );
+        await printOutput(context, options, status, () => formatStatus(status));
       });
   withStatus("status").description("show a queue's jobs by state, and its limits");
   withStatus("pause", (queue) => queue.pause()).description(
@@ -82,11 +78,11 @@ export function registerQueueControl(
       const count = await withMq(context, options, false, (mq) =>
         mq.queue(topic, queue).drain(options.state),
       );
-      await print(
-        context.terminal.stdout,
-        options.output === "json"
-          ? formatJson({ topic, queue, count })
-          : `removed ${count} job${count === 1 ? "" : "s"}\n`,
+      await printOutput(
+        context,
+        options,
+        { topic, queue, count },
+        () => `removed ${count} job${count === 1 ? "" : "s"}\n`,
       );
     });
 }

@@ -6,7 +6,7 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
-import { formatJson, formatTable, outputOption } from "../output.ts";
+import { formatJson, formatTable, outputOption, printOutput } from "../output.ts";
 import { print, printable } from "../terminal.ts";
 import { bytesJson, shorten } from "./format-message.ts";
 import { withMq } from "./with-mq.ts";
@@ -33,11 +33,11 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
       .argument("<topic>", "topic name")
       .addOption(outputOption());
   const report = (options: AdminCommandOptions, topic: string, name: string, outcome: string) =>
-    print(
-      context.terminal.stdout,
-      options.output === "json"
-        ? formatJson({ topic, name, outcome })
-        : `${outcome} ${printable(name)}\n`,
+    printOutput(
+      context,
+      options,
+      { topic, name, outcome },
+      () => `${outcome} ${printable(name)}\n`,
     );
   command("set")
     .description("create a schedule, or replace the one of that name")

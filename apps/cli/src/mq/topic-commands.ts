@@ -14,7 +14,7 @@ import { checkPlacement } from "../cluster/zone-report.ts";
 import { CallFailure } from "../client/call-failure.ts";
 import { type ConnectOptions, withCluster } from "../client/connect.ts";
 import { nameCall } from "../failure.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatJson, formatTable, printOutput } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
 import { formatBytes, formatTime, parseBytes, parsePause, parseTime } from "../amount.ts";
@@ -249,15 +249,15 @@ async function trimTopic(
   name: string,
   options: AdminCommandOptions & { partition: number; before: number },
 ): Promise<void> {
-  const { partition, before, output } = options;
+  const { partition, before } = options;
   const startOffset = await withTopics(context, options, false, (topics) =>
     topics.trim(name, partition, before),
   );
-  await print(
-    context.terminal.stdout,
-    output === "json"
-      ? formatJson({ topic: name, partition, startOffset })
-      : `partition ${partition} starts at offset ${startOffset}\n`,
+  await printOutput(
+    context,
+    options,
+    { topic: name, partition, startOffset },
+    () => `partition ${partition} starts at offset ${startOffset}\n`,
   );
 }
 
@@ -274,10 +274,7 @@ async function compactTopic(
     if (!(error instanceof CallFailure && nameCall(error.cause).code === "DT_RPC_DENIED")) {
       throw error;
     }
-    await print(
-      context.terminal.stdout,
-      options.output === "json" ? formatJson({ topic: name }) : `compacted ${name}\n`,
-    );
+    await printOutput(context, options, { topic: name }, () => `compacted ${name}\n`);
   }
 }
 
@@ -291,10 +288,7 @@ async function deleteTopic(
     await confirm(context, name);
   }
   await withTopics(context, options, false, (topics) => topics.delete(name));
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson({ topic: name, state: "deleted" }) : `deleted ${name}\n`,
-  );
+  await printOutput(context, options, { topic: name, state: "deleted" }, () => `deleted ${name}\n`);
 }
 
 async function confirm({ terminal }: CliContext, name: string): Promise<void> {

@@ -8,9 +8,8 @@ import { CliError, usageError } from "../cli-error.ts";
 import { resolveSecurity, type SecurityFlags } from "../client/security-options.ts";
 import { CliExit } from "../exit-code.ts";
 import { withMq } from "../mq/with-mq.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatTable, printOutput } from "../output.ts";
 import { startProgress, type Progress } from "../progress.ts";
-import { print } from "../terminal.ts";
 import { copyRecording } from "./topic-recording.ts";
 
 const CONNECT_TIMEOUT_MS = 5000;
@@ -86,10 +85,7 @@ async function replayFile(
       },
     });
     stop(progress);
-    await print(
-      terminal.stdout,
-      options.output === "json" ? formatJson(result) : formatResult(result),
-    );
+    await printOutput(context, options, result, () => formatResult(result));
     if (result.different + result.missing + result.unsent > 0) {
       context.exitCode = CliExit.failed;
     }

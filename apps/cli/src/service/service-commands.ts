@@ -20,7 +20,7 @@ import { resolveSecurity } from "../client/security-options.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { CliExit } from "../exit-code.ts";
 import { isCallError } from "../failure.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatJson, formatTable, printOutput } from "../output.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { print, printableLines, warn } from "../terminal.ts";
 import { notes } from "../help-notes.ts";
@@ -99,10 +99,7 @@ async function status(
   });
   const services = all.filter((each) => name === undefined || each.name === name);
   const shards = services.flatMap((each) => each.shards);
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson(services) : format(services),
-  );
+  await printOutput(context, options, services, () => format(services));
   if (services.length === 0) {
     warn(context.terminal.stderr, `found no service${name === undefined ? "" : ` named ${name}`}`);
     context.exitCode = CliExit.notFound;
@@ -217,8 +214,5 @@ async function sql(
     queryService(raft, target, query).catch((error: unknown) => adviseOnGroup(context, error)),
   );
   const rows = result.rows.map((row) => row.map((value) => value ?? "NULL"));
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson(result) : formatTable(result.columns, rows),
-  );
+  await printOutput(context, options, result, () => formatTable(result.columns, rows));
 }

@@ -2,13 +2,8 @@ import { inspectSnapshots, verifySnapshot } from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatTable, type OutputOptions, printOutput } from "../output.ts";
 import { startProgress } from "../progress.ts";
-import { print } from "../terminal.ts";
-
-interface InspectOptions {
-  readonly output: "table" | "json";
-}
 
 interface Row {
   readonly groupId: number;
@@ -25,7 +20,7 @@ interface Row {
 export async function listSnapshots(
   context: CliContext,
   name: string,
-  options: InspectOptions,
+  options: OutputOptions,
 ): Promise<void> {
   await show(context, name, options, () => Promise.resolve("finished"));
 }
@@ -34,7 +29,7 @@ export async function listSnapshots(
 export async function verifySnapshots(
   context: CliContext,
   name: string,
-  options: InspectOptions,
+  options: OutputOptions,
 ): Promise<void> {
   const { cwd, stderr } = context.terminal;
   const directory = findDataDirectory(cwd, name);
@@ -56,10 +51,10 @@ export async function verifySnapshots(
 async function show(
   context: CliContext,
   name: string,
-  options: InspectOptions,
+  options: OutputOptions,
   stateOf: (groupId: number, id: string) => Promise<string>,
 ): Promise<void> {
-  const { cwd, stdout } = context.terminal;
+  const { cwd } = context.terminal;
   const found = await inspectSnapshots(findDataDirectory(cwd, name));
   const rows: Row[] = [];
   for (const { groupId, meta, path } of found.snapshots) {
@@ -68,11 +63,8 @@ async function show(
     rows.push({ groupId, id, index, term, bytes, time, path, state: await stateOf(groupId, id) });
   }
   const { damaged, leftovers } = found;
-  await print(
-    stdout,
-    options.output === "json"
-      ? formatJson({ snapshots: rows, damaged, leftovers })
-      : describe(rows, damaged, leftovers),
+  await printOutput(context, options, { snapshots: rows, damaged, leftovers }, () =>
+    describe(rows, damaged, leftovers),
   );
   if (damaged.length > 0 || rows.some(({ state }) => state.startsWith("DT_"))) {
     context.exitCode = CliExit.failed;

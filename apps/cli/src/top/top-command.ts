@@ -8,8 +8,8 @@ import { MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions, type ConnectOptions, withCluster } from "../client/connect.ts";
-import { formatJson } from "../output.ts";
-import { print, printableLines } from "../terminal.ts";
+import { printOutput } from "../output.ts";
+import { printableLines } from "../terminal.ts";
 import { parseMetrics } from "./parse-metrics.ts";
 import { compare, type NodeScrape } from "./sample.ts";
 import { formatSample } from "./view.ts";
@@ -52,7 +52,7 @@ async function showLoad(context: CliContext, options: TopOptions): Promise<void>
       const after = await scrapeAll(raft, nodes);
       const sample = compare(before, after);
       if (output === "json" || stdout.isTTY !== true) {
-        await print(stdout, output === "json" ? formatJson(sample) : formatSample(sample));
+        await printOutput(context, options, sample, () => formatSample(sample));
         return;
       }
       const lines = printableLines(formatSample(sample)).replaceAll("\n", `${CLEAR_LINE}\n`);

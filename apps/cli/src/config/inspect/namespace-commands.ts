@@ -5,7 +5,7 @@ import { CliError, usageError } from "../../cli-error.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
 import { trimKey } from "../../kv/trim-key.ts";
 import { valueJson } from "../../kv/value-json.ts";
-import { formatJson, formatTable, type OutputFormat } from "../../output.ts";
+import { formatJson, formatTable, type OutputFormat, printOutput } from "../../output.ts";
 import { canAsk } from "../../prompt.ts";
 import { print, printable, warn, type Terminal } from "../../terminal.ts";
 import { listNames } from "../publish/preview-text.ts";
@@ -49,10 +49,7 @@ export async function showNamespaces(
     printable(current?.author ?? "-"),
   ]);
   const head = ["namespace", "release", "draft edits", "changed", "author"];
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson(found) : formatTable(head, rows),
-  );
+  await printOutput(context, options, found, () => formatTable(head, rows));
 }
 
 interface Summary extends Pick<ReleaseState, "current"> {
@@ -184,10 +181,10 @@ export async function deleteNamespace(
   }
   await confirm(terminal, what, options.yes);
   await changeReleases(context, namespace, options, (releases) => releases.delete(seen));
-  await print(
-    terminal.stdout,
-    options.output === "json"
-      ? formatJson({ namespace, state: "deleted" })
-      : `deleted ${printable(namespace)}\n`,
+  await printOutput(
+    context,
+    options,
+    { namespace, state: "deleted" },
+    () => `deleted ${printable(namespace)}\n`,
   );
 }

@@ -1,8 +1,8 @@
 import { KvError, Releases, type ReleaseChange, type RunningInstance } from "@dt/kv";
 import type { CliContext } from "../../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
-import { formatJson, formatTable, type OutputFormat } from "../../output.ts";
-import { print, printable } from "../../terminal.ts";
+import { formatTable, type OutputFormat, printOutput } from "../../output.ts";
+import { printable } from "../../terminal.ts";
 import { describeAssignment } from "../release-text.ts";
 import { warnOfNoRelease } from "../with-releases.ts";
 
@@ -26,11 +26,8 @@ export async function showReleases(
     warnOfNoRelease(context.terminal, namespace);
   }
   const head = ["time", "author", "what", "assignment", "comment"];
-  await print(
-    context.terminal.stdout,
-    options.output === "json"
-      ? formatJson(changes.map(toJson))
-      : formatTable(head, changes.map(changeRow)),
+  await printOutput(context, options, changes.map(toJson), () =>
+    formatTable(head, changes.map(changeRow)),
   );
 }
 
@@ -71,11 +68,8 @@ export async function showWho(
     { isLong: true },
   );
   const head = ["instance", "address", "labels", "release", "since", "problem"];
-  await print(
-    context.terminal.stdout,
-    options.output === "json"
-      ? formatJson(instances.map(toJson))
-      : formatTable(head, instances.map(instanceRow)),
+  await printOutput(context, options, instances.map(toJson), () =>
+    formatTable(head, instances.map(instanceRow)),
   );
 }
 

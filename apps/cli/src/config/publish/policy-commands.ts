@@ -6,7 +6,7 @@ import { fileError, usageError } from "../../cli-error.ts";
 import type { ConnectOptions } from "../../client/connect.ts";
 import { readInput } from "../../input.ts";
 import { trimKey } from "../../kv/trim-key.ts";
-import { formatJson, type OutputFormat } from "../../output.ts";
+import { formatJson, type OutputFormat, printOutput } from "../../output.ts";
 import { print, printable, warn, type Terminal } from "../../terminal.ts";
 import { listNames } from "./preview-text.ts";
 import { changeReleases, readReleases } from "../with-releases.ts";
@@ -23,7 +23,7 @@ export async function changeSecrets(
   given: readonly string[],
   options: PolicyOptions,
 ): Promise<void> {
-  const { stdout, stderr } = context.terminal;
+  const { stderr } = context.terminal;
   const keys = given.map(trimKey);
   const seen = await readReleases(context, namespace, options, (_, state) => state);
   let { secrets } = seen.policy;
@@ -55,7 +55,7 @@ export async function changeSecrets(
     warn(stderr, `dt: these keys have no value yet: ${listNames(unused)}\n`);
   }
   const text = secrets.map((key) => `${printable(key)}\n`).join("");
-  await print(stdout, options.output === "json" ? formatJson(secrets) : text);
+  await printOutput(context, options, secrets, () => text);
 }
 
 /** Sets, removes or prints the JSON Schema of a namespace. */

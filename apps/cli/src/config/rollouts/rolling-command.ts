@@ -13,7 +13,7 @@ import type { CliContext } from "../../cli-context.ts";
 import { CliError, usageError } from "../../cli-error.ts";
 import { withLastingTree, type ConnectOptions } from "../../client/connect.ts";
 import { warnOfOldLeader } from "../../client/old-leader.ts";
-import { formatJson, type OutputFormat } from "../../output.ts";
+import { type OutputFormat, printOutput } from "../../output.ts";
 import { print, printable, warn } from "../../terminal.ts";
 import { describeAssignment } from "../release-text.ts";
 import { checkExists, readReleases } from "../with-releases.ts";
@@ -62,10 +62,7 @@ export async function showRollout(
   const text =
     rollout === undefined ? "the last change was not a rolling release" : describe(rollout);
   const problems = rollout?.problems.map((problem) => `  ${printable(problem)}\n`).join("") ?? "";
-  await print(
-    context.terminal.stdout,
-    options.output === "json" ? formatJson(rollout ?? null) : `${text}\n${problems}`,
-  );
+  await printOutput(context, options, rollout ?? null, () => `${text}\n${problems}`);
   if (rollout === undefined && options.output !== "json") {
     const ending = await readReleases(context, namespace, options, describeEarlier);
     await print(context.terminal.stderr, ending);

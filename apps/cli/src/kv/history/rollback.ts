@@ -2,8 +2,8 @@ import type { KvClient } from "@dt/kv";
 import { CliError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTree, type WriteOptions } from "../../client/connect.ts";
-import { formatJson, type OutputFormat } from "../../output.ts";
-import { print, type Terminal } from "../../terminal.ts";
+import { type OutputFormat, printOutput } from "../../output.ts";
+import type { Terminal } from "../../terminal.ts";
 import { hasLeasedParent, leasedKeys, parentsOf, warnOfLeased } from "../leased-keys.ts";
 import { changeJson, describeChanges } from "./diff.ts";
 import { planRollback, type RollbackStep } from "./rollback-plan.ts";
@@ -38,7 +38,7 @@ export async function rollBack(
   warnOfLeased(terminal, leased);
   const report = (text: string, writes: number, last: number | null): Promise<void> => {
     const json = { writes, revision: last, changes: changes.map(changeJson) };
-    return print(terminal.stdout, options.output === "json" ? formatJson(json) : text);
+    return printOutput(context, options, json, () => text);
   };
   if (changes.length === 0) {
     await report("nothing to roll back\n", 0, null);

@@ -4,7 +4,7 @@ import type { CliContext } from "../../cli-context.ts";
 import { withTree, withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
 import { StopSignal } from "../../stop-signal.ts";
 import { CliExit } from "../../exit-code.ts";
-import { formatJson, type OutputFormat } from "../../output.ts";
+import { formatJson, type OutputFormat, printOutput } from "../../output.ts";
 import { startProgress } from "../../progress.ts";
 import { print } from "../../terminal.ts";
 import { readNodes, type SourceOptions } from "../../read-documents.ts";
@@ -117,7 +117,7 @@ async function execute(
   }
   const removed = plan.missing.length;
   const text = `${stored} leaves stored${options.prune || removed > 0 ? `, ${removed} keys removed` : ""}\n`;
-  await print(terminal.stdout, options.output === "json" ? formatJson({ stored, removed }) : text);
+  await printOutput(context, options, { stored, removed }, () => text);
 }
 
 /** Stores the document's keys before it deletes the other keys. Only conflicting keys are deleted first. */
