@@ -52,3 +52,12 @@ export function appendPair(
   }
   return { ...before, [text.slice(0, at)]: text.slice(at + 1) };
 }
+
+/** Collects the values of a repeatable option. */
+export function append(text: string, before: readonly string[] = []): readonly string[] {
+  return [...before, text];
+}
+
+export function splitList(text: string): string[] {
+  return text.split(",").map((each) => each.trim());
+}

@@ -14,7 +14,7 @@ import { CliExit } from "../exit-code.ts";
 import { trimKey } from "../kv/trim-key.ts";
 import { formatTable, type OutputOptions, printOutput } from "../output.ts";
 import { print } from "../terminal.ts";
-import { positiveInteger } from "../arguments.ts";
+import { positiveInteger, splitList } from "../arguments.ts";
 
 interface GroupOptions extends AdminCommandOptions {
   readonly group: number;
@@ -62,8 +62,8 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
   adminCommand(auth, "user")
     .description("add or remove a user's roles; without a user, list all users")
     .argument("[user]", "kind:name, such as scram:alice, token:ci or mtls:node-1")
-    .option("--add <roles>", "roles to add, separated by commas", parseNames, [])
-    .option("--remove <roles>", "roles to remove, separated by commas", parseNames, [])
+    .option("--add <roles>", "roles to add, separated by commas", splitList, [])
+    .option("--remove <roles>", "roles to remove, separated by commas", splitList, [])
     .action((user: string | undefined, options: UserOptions) =>
       userCommand(context, user, options),
     );
@@ -144,10 +144,6 @@ function spaceCommand(auth: Command, name: string): Command {
 
 function spaceOf({ topic, group }: SpaceOptions): number | "topics" {
   return topic ? "topics" : group;
-}
-
-function parseNames(text: string): string[] {
-  return text.split(",").map((name) => name.trim());
 }
 
 async function userCommand(

@@ -1,7 +1,7 @@
 import { formatAddress } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { InvalidArgumentError, Option, type Command } from "commander";
-import { parseMember, parseNodeId } from "../arguments.ts";
+import { append, parseMember, parseNodeId, splitList } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import { outputOption } from "../output.ts";
@@ -25,20 +25,20 @@ export function registerBackupCommands(program: Command, context: CliContext): v
     .argument("<file>", "file to create; must not exist")
     .addOption(
       new Option("--data <dir>", "read the data directory of a stopped node; repeat for each node")
-        .argParser((directory, before: readonly string[]) => [...before, directory])
+        .argParser(append)
         .default([], "back up the running cluster")
         .conflicts("endpoints"),
     )
     .option(
       "--without <groups>",
       "groups to exclude, by id or kind, separated by commas",
-      split,
+      splitList,
       [],
     )
     .option(
       "--messages <topics>",
       "also save the messages of these topics, separated by commas, or all",
-      split,
+      splitList,
       [],
     )
     .addOption(outputOption())
@@ -69,13 +69,9 @@ export function registerBackupCommands(program: Command, context: CliContext): v
     .action((file, options) => restoreCommand(context, file, options));
 }
 
-function split(text: string): readonly string[] {
-  return text.split(",").map((each) => each.trim());
-}
-
 /** Parses `1=host:port,2=host:port` and sorts the members by id. */
 function parseMembers(text: string): readonly Member[] {
-  const members = text.split(",").map((each) => parseMember(each.trim()));
+  const members = splitList(text).map(parseMember);
   const ids = new Set(members.map(({ nodeId }) => nodeId));
   const addresses = new Set(members.map(formatAddress));
   if (ids.size < members.length || addresses.size < members.length) {

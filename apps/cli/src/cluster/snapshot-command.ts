@@ -6,9 +6,9 @@ import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import type { Endpoints } from "../client/endpoints.ts";
 import { CliExit } from "../exit-code.ts";
-import { formatTable, outputOption, printOutput } from "../output.ts";
-import { withClient, withConnectOptions } from "../client/connect.ts";
-import type { AdminCommandOptions } from "./admin.ts";
+import { formatTable, printOutput } from "../output.ts";
+import { withClient } from "../client/connect.ts";
+import { adminCommand, type AdminCommandOptions } from "./admin.ts";
 
 /** The result from one node. */
 interface Taken {
@@ -21,11 +21,10 @@ interface Taken {
 }
 
 export function registerSnapshotCommand(cluster: Command, context: CliContext): void {
-  withConnectOptions(cluster.command("snapshot"))
+  adminCommand(cluster, "snapshot")
     .description(
       "take a snapshot of the config group on each node in --endpoints; exits with 1 if any node fails",
     )
-    .addOption(outputOption())
     .action((options: AdminCommandOptions) => takeSnapshots(context, options));
 }
 

@@ -12,9 +12,9 @@ import type { RaftClient } from "@dt/raft";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
-import { formatJson, formatTable, outputOption } from "../output.ts";
+import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
-import { nameGroups, type AdminCommandOptions } from "./admin.ts";
+import { adminCommand, nameGroups, type AdminCommandOptions } from "./admin.ts";
 import { formatWeakParts, weakPartsOf, type ClusterLayout } from "./weak-parts.ts";
 import {
   findUnlistedLeader,
@@ -22,18 +22,17 @@ import {
   type ClusterView,
   type NodeView,
 } from "../client/cluster-view.ts";
-import { withClient, withConnectOptions } from "../client/connect.ts";
+import { withClient } from "../client/connect.ts";
 
 const STATUS_TIMEOUT_MS = 2000;
 /** A report from this group id on lists no groups. */
 const NO_GROUP = 0xffff_ffff;
 
 export function registerStatusCommand(cluster: Command, context: CliContext): void {
-  withConnectOptions(cluster.command("status"))
+  adminCommand(cluster, "status")
     .description(
       "show the status of each endpoint and of the leader; exits with 5 if there is no leader",
     )
-    .addOption(outputOption())
     .action((options: AdminCommandOptions) => showStatus(context, options));
 }
 

@@ -17,7 +17,7 @@ import { changeSchema, changeSecrets } from "./publish/policy-commands.ts";
 import { promoteRelease } from "./publish/promote-command.ts";
 import { showRollout } from "./rollouts/rolling-command.ts";
 import { parsePause } from "../amount.ts";
-import { positiveInteger, appendPair } from "../arguments.ts";
+import { append, positiveInteger, appendPair } from "../arguments.ts";
 import { GRACE_MS } from "../running-command.ts";
 import { notes } from "../help-notes.ts";
 
@@ -479,10 +479,6 @@ function withTarget(command: Command): Command {
     .option("--label <name=value>", "only instances with this label", appendPair, {})
     .option("--address <address>", "only the instance with this address", append, [])
     .option("--percent <n>", "only this percentage of the instances", percent);
-}
-
-function append(text: string, texts: readonly string[]): string[] {
-  return [...texts, text];
 }
 
 function nonEmpty(text: string): string {

@@ -35,23 +35,23 @@ export function registerDevCommand(program: Command, context: CliContext): void 
     .option(
       "--nodes <n>",
       "number of nodes (default: as in the existing data, otherwise 3)",
-      nodeCount,
+      atMost(MAX_NODES),
     )
     .option("--data <dir>", "data directory", DEFAULT_DATA_DIR)
     .option(
       "--port <base>",
       `first port; ports in use are skipped (default: the previous ports, otherwise ${DEFAULT_BASE_PORT})`,
-      port,
+      atMost(MAX_PORT),
     )
     .option(
       "--zones <n>",
       "spread the nodes over zones a, b, c and so on (default: as in the existing data)",
-      nodeCount,
+      atMost(MAX_NODES),
     )
     .option("--kafka", "open a Kafka port on every node, from 9092")
-    .option("--kafka-port <base>", "open the Kafka ports from this one", port)
+    .option("--kafka-port <base>", "open the Kafka ports from this one", atMost(MAX_PORT))
     .option("--etcd", "open an etcd port on every node, from 2379")
-    .option("--etcd-port <base>", "open the etcd ports from this one", port)
+    .option("--etcd-port <base>", "open the etcd ports from this one", atMost(MAX_PORT))
     .action((words: readonly string[], options: DevOptions) =>
       words.length === 0 ? runDev(context, options) : sendToDev(context, words, options),
     );
@@ -73,18 +73,12 @@ async function sendToDev(
   context.exitCode = exitCode;
 }
 
-function nodeCount(text: string): number {
-  const count = positiveInteger(text);
-  if (count > MAX_NODES) {
-    throw new InvalidArgumentError(`At most ${MAX_NODES}.`);
-  }
-  return count;
-}
-
-function port(text: string): number {
-  const value = positiveInteger(text);
-  if (value > MAX_PORT) {
-    throw new InvalidArgumentError(`At most ${MAX_PORT}.`);
-  }
-  return value;
+function atMost(max: number): (text: string) => number {
+  return (text) => {
+    const value = positiveInteger(text);
+    if (value > max) {
+      throw new InvalidArgumentError(`At most ${max}.`);
+    }
+    return value;
+  };
 }

@@ -8,12 +8,8 @@ import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption, printOutput } from "../output.ts";
 import { print, printable, warn } from "../terminal.ts";
 import { messageJson, shorten } from "./format-message.ts";
-import { registerJobControl } from "./job-control.ts";
+import { type JobOptions, registerJobControl } from "./job-control.ts";
 import { checkQueue, withMq } from "./with-mq.ts";
-
-interface JobOptions extends AdminCommandOptions {
-  readonly queue: string;
-}
 
 interface LetterOptions extends AdminCommandOptions, DeadLetterFilter {
   readonly offset?: number;

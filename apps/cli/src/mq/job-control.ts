@@ -12,7 +12,7 @@ import { print, printable, printableLines, warn } from "../terminal.ts";
 import { messageJson, shorten } from "./format-message.ts";
 import { checkQueue, withMq } from "./with-mq.ts";
 
-interface JobOptions extends AdminCommandOptions {
+export interface JobOptions extends AdminCommandOptions {
   readonly queue: string;
 }
 

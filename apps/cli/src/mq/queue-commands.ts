@@ -1,13 +1,13 @@
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
-import type { AdminCommandOptions } from "../cluster/admin.ts";
-import { formatTable, outputOption, printOutput } from "../output.ts";
+import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
+import { formatTable, printOutput } from "../output.ts";
 import { parsePause } from "../amount.ts";
 import { registerQueueControl } from "./queue-control.ts";
 import { withMq } from "./with-mq.ts";
 import { work, type WorkOptions } from "./work.ts";
-import { positiveInteger } from "../arguments.ts";
+import { append, positiveInteger } from "../arguments.ts";
 import { notes } from "../help-notes.ts";
 
 export function registerQueueCommands(mq: Command, context: CliContext): void {
@@ -26,7 +26,7 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
       "the command, after --; it reads the message from stdin; default: print the message",
     )
     .requiredOption("--queue <name>", "queue name; workers of the same queue share the messages")
-    .option("--tag <text>", "only messages with this tag; repeatable", collect)
+    .option("--tag <text>", "only messages with this tag; repeatable", append)
     .option("--concurrency <n>", "number of messages to process concurrently", positiveInteger, 1)
     .option(
       "--retry <time>",
@@ -50,9 +50,7 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
     .command("queue")
     .description("inspect, control and delete the work queues of a topic");
   const command = (name: string): Command =>
-    withConnectOptions(queue.command(name))
-      .argument("<topic>", "topic name")
-      .addOption(outputOption());
+    adminCommand(queue, name).argument("<topic>", "topic name");
   command("list")
     .description("list the work queues and their pending messages")
     .addHelpText(
@@ -67,10 +65,6 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
       deleteQueue(context, topic, name, options),
     );
   registerQueueControl(command, context);
-}
-
-function collect(text: string, before: readonly string[] = []): readonly string[] {
-  return [...before, text];
 }
 
 async function listQueues(

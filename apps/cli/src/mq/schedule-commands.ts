@@ -4,9 +4,8 @@ import { parsePause } from "../amount.ts";
 import { appendPair, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
-import { withConnectOptions } from "../client/connect.ts";
-import type { AdminCommandOptions } from "../cluster/admin.ts";
-import { formatJson, formatTable, outputOption, printOutput } from "../output.ts";
+import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
+import { formatJson, formatTable, printOutput } from "../output.ts";
 import { print, printable } from "../terminal.ts";
 import { bytesJson, shorten } from "./format-message.ts";
 import { withMq } from "./with-mq.ts";
@@ -29,9 +28,7 @@ const CHANGES = [
 export function registerScheduleCommands(parent: Command, context: CliContext): void {
   const schedule = parent.command("schedule").description("make the cluster send recurring jobs");
   const command = (name: string): Command =>
-    withConnectOptions(schedule.command(name))
-      .argument("<topic>", "topic name")
-      .addOption(outputOption());
+    adminCommand(schedule, name).argument("<topic>", "topic name");
   const report = (options: AdminCommandOptions, topic: string, name: string, outcome: string) =>
     printOutput(
       context,

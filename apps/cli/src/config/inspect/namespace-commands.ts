@@ -2,10 +2,11 @@ import { KvError, listNamespaces, Releases, type ReleaseState, type StoredValues
 import { maskValues } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { CliError, usageError } from "../../cli-error.ts";
-import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { withTreeToRead } from "../../client/connect.ts";
+import type { AdminCommandOptions } from "../../cluster/admin.ts";
 import { trimKey } from "../../kv/trim-key.ts";
 import { valueJson } from "../../kv/value-json.ts";
-import { formatJson, formatTable, type OutputFormat, printOutput } from "../../output.ts";
+import { formatJson, formatTable, printOutput } from "../../output.ts";
 import { canAsk } from "../../prompt.ts";
 import { print, printable, warn, type Terminal } from "../../terminal.ts";
 import { listNames } from "../publish/preview-text.ts";
@@ -14,11 +15,7 @@ import { hiddenKeys } from "../hidden-keys.ts";
 import { describeAssignment, describeValue, isWithin } from "../release-text.ts";
 import { changeReleases, checkExists, readReleases } from "../with-releases.ts";
 
-interface ShowOptions extends ConnectOptions {
-  readonly output: OutputFormat;
-}
-
-interface GetOptions extends ShowOptions {
+interface GetOptions extends AdminCommandOptions {
   readonly release?: number | "draft";
   readonly reveal: boolean;
 }
@@ -27,7 +24,7 @@ interface GetOptions extends ShowOptions {
 export async function showNamespaces(
   context: CliContext,
   prefix: string,
-  options: ShowOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
   const found = await withTreeToRead(
     context,
@@ -154,7 +151,7 @@ export async function readRelease(
 export async function deleteNamespace(
   context: CliContext,
   namespace: string,
-  options: ShowOptions & { readonly yes: boolean },
+  options: AdminCommandOptions & { readonly yes: boolean },
 ): Promise<void> {
   const { terminal } = context;
   const { seen, instances } = await readReleases(

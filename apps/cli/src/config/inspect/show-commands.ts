@@ -1,16 +1,13 @@
 import { KvError, Releases, type ReleaseChange, type RunningInstance } from "@dt/kv";
 import type { CliContext } from "../../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
-import { formatTable, type OutputFormat, printOutput } from "../../output.ts";
+import { withTreeToRead } from "../../client/connect.ts";
+import type { AdminCommandOptions } from "../../cluster/admin.ts";
+import { formatTable, printOutput } from "../../output.ts";
 import { printable } from "../../terminal.ts";
 import { describeAssignment } from "../release-text.ts";
 import { warnOfNoRelease } from "../with-releases.ts";
 
-interface ShowOptions extends ConnectOptions {
-  readonly output: OutputFormat;
-}
-
-interface HistoryOptions extends ShowOptions {
+interface HistoryOptions extends AdminCommandOptions {
   readonly limit: number;
 }
 
@@ -53,7 +50,7 @@ function changeRow(change: ReleaseChange | KvError): string[] {
 export async function showWho(
   context: CliContext,
   namespace: string,
-  options: ShowOptions,
+  options: AdminCommandOptions,
 ): Promise<void> {
   const instances = await withTreeToRead(
     context,
