@@ -200,3 +200,7 @@ export function usageError(message: string): CliError {
 export function fileError(file: string, cause: unknown): CliError {
   return new CliError({ code: "DT_CLI_FILE", file, reason: messageOf(cause) }, { cause });
 }
+
+export function noJob(message: string): CliError {
+  return new CliError({ code: "DT_CLI_NO_JOB", message });
+}

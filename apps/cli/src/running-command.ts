@@ -145,7 +145,7 @@ export class RunningCommand {
   }
 }
 
-function notStarted(file: string, cause: unknown): CliError {
+export function notStarted(file: string, cause: unknown): CliError {
   const reason = `cannot start the command: ${errorCodeOf(cause)}`;
   return new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
 }

@@ -1,6 +1,5 @@
 import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
-import { formatAddress, within } from "@dt/cluster/internal";
-import { isError } from "@dt/codec/internal";
+import { errorCode, formatAddress, within } from "@dt/cluster/internal";
 import type { RaftClient, RoleName, StatusReply } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 
@@ -92,11 +91,9 @@ async function viewNode(
 
 /** Returns the most specific code: the remote node's, or the TLS reason. */
 function reasonOf(error: unknown): string {
-  if (error instanceof RpcError) {
-    const { fault, remoteCode, code } = error;
-    return fault.code === "DT_RPC_TLS" ? `${code} ${fault.reason}` : (remoteCode ?? code);
-  }
-  return isError(error) && "code" in error ? String(error.code) : String(error);
+  return error instanceof RpcError && error.fault.code === "DT_RPC_TLS"
+    ? `${error.code} ${error.fault.reason}`
+    : errorCode(error);
 }
 
 function describeNode(address: string, reply: StatusReply): NodeView {

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { EntryType, readLevel } from "@dt/raft";
 import type { InspectedRecord } from "@dt/raft-log-file";
 import protobuf from "protobufjs";
-import { CliError, usageError, messageOf } from "../cli-error.ts";
+import { fileError, usageError } from "../cli-error.ts";
 
 const RAFT_PROTO = join(
   dirname(fileURLToPath(import.meta.resolve("@dt/raft"))),
@@ -40,8 +40,7 @@ async function typeIn(file: string, name: string): Promise<protobuf.Type> {
   try {
     return (await protobuf.load(file)).lookupType(name);
   } catch (cause) {
-    const reason = messageOf(cause);
-    throw new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
+    throw fileError(file, cause);
   }
 }
 

@@ -2,7 +2,7 @@ import type { DeadLetter, DeadLetterFilter } from "@dt/mq";
 import type { Command } from "commander";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { noJob } from "../cli-error.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption, printOutput } from "../output.ts";
@@ -104,10 +104,6 @@ async function cancelJob(
     { topic, queue, id, isCanceled },
     () => `canceled ${printable(id)}\n`,
   );
-}
-
-function noJob(message: string): CliError {
-  return new CliError({ code: "DT_CLI_NO_JOB", message });
 }
 
 async function listLetters(

@@ -4,7 +4,7 @@ import { InvalidArgumentError, Option, type Command } from "commander";
 import { parsePause } from "../amount.ts";
 import { appendPair, positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
-import { CliError, usageError } from "../cli-error.ts";
+import { noJob, usageError } from "../cli-error.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
 import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption, printOutput } from "../output.ts";
@@ -122,10 +122,9 @@ export function registerJobControl(job: Command, context: CliContext): void {
           if (
             !(await withMq(context, options, false, (mq) => mq.queue(topic, queue)[method](wanted)))
           ) {
-            throw new CliError({
-              code: "DT_CLI_NO_JOB",
-              message: `job ${JSON.stringify(text)} is ${method === "cancel" ? "" : "running, "}finished or unknown`,
-            });
+            throw noJob(
+              `job ${JSON.stringify(text)} is ${method === "cancel" ? "" : "running, "}finished or unknown`,
+            );
           }
           await printOutput(
             context,

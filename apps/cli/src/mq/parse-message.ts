@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { parseJson } from "@dt/codec/internal";
+import { isRecord, parseJson } from "@dt/codec/internal";
 import type { Message } from "@dt/mq";
 import { CliError, messageOf } from "../cli-error.ts";
 import type { Line } from "./read-lines.ts";
@@ -47,10 +47,10 @@ function toMessage(fields: Readonly<Record<string, unknown>>): Message {
 }
 
 function objectOf(value: unknown, name: string): Readonly<Record<string, unknown>> {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) {
+  if (!isRecord(value)) {
     throw new TypeError(`${name} must be a JSON object`);
   }
-  return value as Record<string, unknown>;
+  return value;
 }
 
 function textOf(value: unknown, name: string): string | null {

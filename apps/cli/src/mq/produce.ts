@@ -2,6 +2,7 @@ import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { definedFields } from "@dt/codec/internal";
 import { asJob, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError, fileError, messageOf } from "../cli-error.ts";
@@ -55,16 +56,8 @@ export async function produce(
     throw usageError("pass the messages either as arguments or with --file");
   }
   const { key, header, partition, compression, timeout: timeoutMs } = options;
-  const given = {
-    ...(key === undefined ? {} : { key }),
-    ...(partition === undefined ? {} : { partition }),
-  };
-  const { delay: delayMs, tag, id } = options;
-  const job = {
-    ...(delayMs === undefined ? {} : { delayMs }),
-    ...(tag === undefined ? {} : { tag }),
-    ...(id === undefined ? {} : { id }),
-  };
+  const given = definedFields({ key, partition });
+  const job = definedFields({ delayMs: options.delay, tag: options.tag, id: options.id });
   const finish = (message: Message): Message => {
     const whole = { ...message, ...given, headers: { ...message.headers, ...header } };
     return Object.keys(job).length === 0 ? whole : asJob(whole, job);

@@ -130,17 +130,14 @@ function withTopics<T>(
 
 /** Returns only the settings that were given. */
 function settingsOf(flags: SettingFlags): Partial<PartitionOptions> {
-  const { retention, retentionBytes, maxBatchBytes } = flags;
-  return {
-    ...(retention === undefined ? {} : { retentionMs: retention }),
-    ...(retentionBytes === undefined ? {} : { retentionBytes }),
-    ...(maxBatchBytes === undefined || maxBatchBytes === null ? {} : { maxBatchBytes }),
-    ...definedFields({
-      cleanup: flags.cleanup,
-      tombstoneRetentionMs: flags.tombstoneRetention,
-      minCompactionLagMs: flags.minCompactionLag,
-    }),
-  };
+  return definedFields({
+    retentionMs: flags.retention,
+    retentionBytes: flags.retentionBytes,
+    maxBatchBytes: flags.maxBatchBytes ?? undefined,
+    cleanup: flags.cleanup,
+    tombstoneRetentionMs: flags.tombstoneRetention,
+    minCompactionLagMs: flags.minCompactionLag,
+  });
 }
 
 async function createTopic(context: CliContext, name: string, flags: SettingFlags): Promise<void> {

@@ -8,6 +8,7 @@ import type { Job, ReceivedMessage } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import type { ConnectOptions } from "../client/connect.ts";
+import { notStarted } from "../running-command.ts";
 import { relaySignals } from "../signal-relay.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { isCallError } from "../failure.ts";
@@ -94,11 +95,6 @@ async function checkCommand(file: string): Promise<void> {
   } catch (error) {
     throw notStarted(file, (error as AggregateError).errors[0]);
   }
-}
-
-function notStarted(file: string, cause: NodeJS.ErrnoException): CliError {
-  const reason = `cannot start the command: ${cause.code}`;
-  return new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
 }
 
 /**

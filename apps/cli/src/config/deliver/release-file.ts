@@ -1,6 +1,6 @@
 import { chmod, readFile, realpath, rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { errorCodeOf, unlessMissing } from "@dt/codec/internal";
 import { replaceFile, toDocument } from "@dt/kv/internal";
 import {
   isFlat,
@@ -87,16 +87,11 @@ export class ReleaseFile {
 }
 
 /** Follows symbolic links. Returns null if the file does not exist. */
-async function findFile(path: string): Promise<string | null> {
-  try {
+function findFile(path: string): Promise<string | null> {
+  return unlessMissing(async () => {
     if (!(await stat(path)).isFile()) {
       throw new Error("not a regular file");
     }
-    return await realpath(path);
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return null;
-    }
-    throw error;
-  }
+    return realpath(path);
+  });
 }

@@ -1,3 +1,4 @@
+import { definedFields } from "@dt/codec/internal";
 import { Argument, type Command } from "commander";
 import { parsePause, parseSize, formatBytes, formatTime } from "../../amount.ts";
 import type { CliContext } from "../../cli-context.ts";
@@ -28,11 +29,7 @@ async function keepHistory(
   context: CliContext,
   { revisions, age, bytes, ...options }: KeepOptions,
 ): Promise<void> {
-  const limits = {
-    ...(revisions === undefined ? {} : { revisions }),
-    ...(age === undefined ? {} : { ageMs: age }),
-    ...(bytes === undefined ? {} : { bytes }),
-  };
+  const limits = definedFields({ revisions, ageMs: age, bytes });
   const kept = await withStore(context, options, (tree) => tree.keepHistory(limits));
   const [time, size] = [formatTime(kept.ageMs), formatBytes(kept.bytes)];
   const text =
