@@ -42,4 +42,8 @@ export class StopSignal {
       process.off(signal, this.#onSignal);
     }
   }
+
+  [Symbol.dispose](): void {
+    this.release();
+  }
 }

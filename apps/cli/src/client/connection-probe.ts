@@ -150,15 +150,13 @@ export class ConnectionProbe {
 
   /** Credentials may have a fallback form, such as a password without trailing white space. */
   async #isAccepted({ host, port }: HostPort): Promise<boolean> {
-    const client = new RpcClient({ ...this.#rpc, address: { host, port } });
+    await using client = new RpcClient({ ...this.#rpc, address: { host, port } });
     try {
       await client.connect();
       return true;
     } catch {
       // Rejected again, for the known reason.
       return false;
-    } finally {
-      await client.close();
     }
   }
 }

@@ -133,7 +133,7 @@ export async function elect(
   }
   const { limit = Infinity, output } = options;
   const observe = async (tree: KvClient): Promise<void> => {
-    const stop = new StopSignal();
+    using stop = new StopSignal();
     let left = limit;
     try {
       for await (const leader of new KvElection(tree, name).observe(stop.signal)) {
@@ -147,8 +147,6 @@ export async function elect(
       if (!stop.signal.aborted) {
         throw error;
       }
-    } finally {
-      stop.release();
     }
   };
   await withLastingTree(context, options, observe, { isRead: true });

@@ -35,19 +35,15 @@ export async function watchKey(
     async (tree) => {
       const request = { from, initial, latest, only, prefix, previous, recursive };
       const watch = await tree.watch(key, request);
-      const stop = new StopSignal();
+      using stop = new StopSignal();
       stop.signal.addEventListener("abort", () => watch.close());
-      try {
-        let left = limit;
-        for await (const change of watch) {
-          await print(context.terminal.stdout, textOf(change, output));
-          left--;
-          if (left === 0) {
-            break;
-          }
+      let left = limit;
+      for await (const change of watch) {
+        await print(context.terminal.stdout, textOf(change, output));
+        left--;
+        if (left === 0) {
+          break;
         }
-      } finally {
-        stop.release();
       }
     },
     { isRead: true },

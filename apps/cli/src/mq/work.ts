@@ -64,19 +64,15 @@ export async function work(
     });
     // The worker would retry forever, and at the start a wrong address is more likely than an outage.
     await mq.topics();
-    const stop = new StopSignal();
+    using stop = new StopSignal();
     stop.signal.addEventListener("abort", () => void worker.close());
-    try {
-      await worker.run(
-        (message, job) =>
-          file === undefined
-            ? print(stdout, `${message.text()}\n`)
-            : runCommand(command, message, job, options),
-        { concurrency },
-      );
-    } finally {
-      stop.release();
-    }
+    await worker.run(
+      (message, job) =>
+        file === undefined
+          ? print(stdout, `${message.text()}\n`)
+          : runCommand(command, message, job, options),
+      { concurrency },
+    );
   });
 }
 

@@ -61,7 +61,7 @@ async function replayFile(
   if (address === null) {
     throw new CliError({ code: "DT_CLI_ENDPOINTS", from: "--endpoint", text: options.endpoint });
   }
-  const client = new RpcClient({
+  await using client = new RpcClient({
     address,
     identity: { role: "replay" },
     connectTimeoutMs: Math.min(options.timeout, CONNECT_TIMEOUT_MS),
@@ -96,8 +96,6 @@ async function replayFile(
   } catch (error) {
     stop(progress);
     throw asFileError(error, file);
-  } finally {
-    await client.close();
   }
 }
 

@@ -180,7 +180,7 @@ async function call(
     await print(terminal.stdout, formatJson(result ?? null));
     return;
   }
-  const stop = new StopSignal();
+  using stop = new StopSignal();
   try {
     for await (const result of method.watch(input, { shard, signal: stop.signal })) {
       await print(terminal.stdout, printableLines(`${JSON.stringify(result ?? null)}\n`));
@@ -189,8 +189,6 @@ async function call(
     if (!stop.signal.aborted) {
       throw error;
     }
-  } finally {
-    stop.release();
   }
 }
 

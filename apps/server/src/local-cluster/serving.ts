@@ -61,13 +61,9 @@ export async function findLeader(
   addresses: readonly HostPort[],
   options: ConnectOptions = {},
 ): Promise<number> {
-  const client = new RaftClient({ endpoints: addresses, rpc: { ...RPC, ...options } });
-  try {
-    const replies = await Promise.all(addresses.map((address) => readStatus(client, address)));
-    return newestLeader(replies);
-  } finally {
-    await client.close();
-  }
+  await using client = new RaftClient({ endpoints: addresses, rpc: { ...RPC, ...options } });
+  const replies = await Promise.all(addresses.map((address) => readStatus(client, address)));
+  return newestLeader(replies);
 }
 
 /** If several nodes claim leadership, the one with the highest term wins. */
@@ -119,11 +115,7 @@ export async function isClusterAt(
   clusterId: string,
   options: ConnectOptions = {},
 ): Promise<boolean> {
-  const client = new RaftClient({ endpoints: [address], rpc: { ...RPC, ...options } });
-  try {
-    const reply = await readStatus(client, address);
-    return reply?.clusterId === clusterId;
-  } finally {
-    await client.close();
-  }
+  await using client = new RaftClient({ endpoints: [address], rpc: { ...RPC, ...options } });
+  const reply = await readStatus(client, address);
+  return reply?.clusterId === clusterId;
 }
