@@ -4,16 +4,11 @@ import type { PartitionSummary } from "@dt/mq";
 import { sumQueues } from "@dt/mq/internal";
 import { askEach } from "../ask-nodes.ts";
 
-export interface PartitionResponses {
-  /** By group id. Omits partitions that no node reports. */
-  readonly summaries: ReadonlyMap<number, PartitionSummary>;
-}
-
-/** Queries the partitions with one request to each node. */
+/** Returns the summaries by group id, with one request to each node. Omits partitions that no node reports. */
 export async function askPartitions(
   { known, raft }: NodeClient,
   groupIds: readonly number[],
-): Promise<PartitionResponses> {
+): Promise<ReadonlyMap<number, PartitionSummary>> {
   const summaries = new Map<number, PartitionSummary>();
   const question = { groupIds: [...groupIds], workedGroupIds: [] };
   const replies =
@@ -28,7 +23,7 @@ export async function askPartitions(
       }
     }
   }
-  return { summaries };
+  return summaries;
 }
 
 /** Sums the work queues of each topic over the leaders of its partitions, with one request to each node. */

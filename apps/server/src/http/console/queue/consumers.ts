@@ -36,7 +36,7 @@ export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
   );
   const groups = lists.flat();
   const read = groups.flatMap(({ positions }) => positions.map(([, { groupId }]) => groupId ?? 0));
-  const { summaries } = await askPartitions(client, [...new Set(read)]);
+  const summaries = await askPartitions(client, [...new Set(read)]);
   return groups.map(({ group, members, classic, positions }) => {
     const names = [
       ...positions.map(([name]) => name),

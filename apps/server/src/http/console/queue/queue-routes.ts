@@ -140,7 +140,7 @@ async function showTopic(
   from: number | null,
 ): Promise<Omit<TopicView, "cleanup">> {
   const asked = groupIds.slice(from ?? 0, from === null ? undefined : from + SHOWN_PARTITIONS);
-  const [{ summaries }, workQueues] = await Promise.all([
+  const [summaries, workQueues] = await Promise.all([
     askPartitions(client, asked),
     askWorkQueues(client, [{ name, groupIds }]),
   ]);
