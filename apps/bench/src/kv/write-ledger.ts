@@ -30,11 +30,6 @@ export class WriteLedger {
     this.#acknowledgedCount++;
   }
 
-  /** Whether `key` must exist. */
-  isAcknowledged(key: number): boolean {
-    return (this.#acknowledged[key] ?? 0) > 0;
-  }
-
   /** Checks the write number found in a key, 0 if it is absent. Returns the problem, or null if the number is valid. */
   check(key: number, found: number): string | null {
     const acknowledged = this.#acknowledged[key] ?? 0;

@@ -29,12 +29,10 @@ export interface SoakServerSample {
   readonly connections: number;
   /** Calls that were handled twice. */
   readonly doubled: number;
-  readonly cuts: number;
 }
 
 export interface SoakClientSample extends SoakCounts {
   readonly memory: MemorySample;
-  readonly connections: number;
 }
 
 /** A point of the curve. */

@@ -20,7 +20,7 @@ const paced = load.keepPace(ratePerSec, () => isOver);
 
 async function sample(): Promise<SoakClientSample> {
   const memory = await load.whileQuiet(sampleMemory);
-  return { memory, connections: load.openConnections, ...load.tally() };
+  return { memory, ...load.tally() };
 }
 
 async function handle(request: unknown): Promise<void> {

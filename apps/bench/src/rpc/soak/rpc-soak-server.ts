@@ -15,7 +15,6 @@ const CUT = new RpcError({ code: "DT_RPC_SOCKET", errno: "CUT" });
 const server = new RpcServer();
 const noted = new SerialWindow(WINDOW);
 let doubled = 0;
-let cuts = 0;
 server.commands.on(NOTED_ECHO_COMMAND, (request, body, start, end) => {
   if (!noted.add(readSerial(body, start))) {
     doubled++;
@@ -31,14 +30,13 @@ process.on("message", (question) => {
     if (connections.length > 0) {
       // The peer sees an abrupt disconnect without a goodbye, and buffered data is lost.
       connections[randomInt(connections.length)]?.destroy(CUT);
-      cuts++;
     }
     return;
   }
   void sampleMemory().then((memory) => {
     const { connectionsOpened, connectionsClosed } = server.counters;
     const open = connectionsOpened - connectionsClosed;
-    process.send?.({ memory, connections: open, doubled, cuts } satisfies SoakServerSample);
+    process.send?.({ memory, connections: open, doubled } satisfies SoakServerSample);
   });
 });
 announce(await server.listen({ host: "127.0.0.1", port: 0 }));

@@ -68,10 +68,6 @@ export class SoakLoad {
     this.#padding = Buffer.alloc(Math.max(0, size - SERIAL_BYTES), 7);
   }
 
-  get openConnections(): number {
-    return this.clients.filter((client) => client.isConnected).length;
-  }
-
   tally(): SoakCounts {
     return {
       started: this.#started,
