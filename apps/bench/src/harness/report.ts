@@ -61,12 +61,12 @@ export function formatReport(report: Report, format: OutputFormat): string {
   }
   const rows: [string, string][] = [
     ["workload", report.workload],
-    ...entries(report.config),
+    ...rowsOf(report.config),
     ["operations/s", grouped(report.opsPerSec)],
     ["p50 / p99 / p99.9 / max us", latencies(report)],
     ["errors", String(report.errors)],
-    ...entries(report.extra),
-    ...entries({ ...report.environment }),
+    ...rowsOf(report.extra),
+    ...rowsOf({ ...report.environment }),
   ];
   return alignRows(rows);
 }
@@ -85,7 +85,7 @@ function latencies(report: Percentiles): string {
   return [report.p50Us, report.p99Us, report.p999Us, report.maxUs].map(grouped).join(" / ");
 }
 
-function entries(values: Readonly<Record<string, Scalar>>): [string, string][] {
+export function rowsOf(values: Readonly<Record<string, Scalar>>): [string, string][] {
   return Object.entries(values).map(([name, value]) => [
     name,
     typeof value === "number" && Math.abs(value) >= 10_000 ? grouped(value) : String(value),

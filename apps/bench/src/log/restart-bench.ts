@@ -11,7 +11,7 @@ import {
 } from "@dt/raft";
 import { FileLog } from "@dt/raft-log-file";
 import { describeEnvironment } from "../harness/environment.ts";
-import { alignRows, grouped, type OutputFormat } from "../harness/report.ts";
+import { alignRows, type OutputFormat, rowsOf } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { rounded } from "../harness/statistics.ts";
 
@@ -101,13 +101,7 @@ export function formatRestart(report: RestartReport, format: OutputFormat): stri
     return JSON.stringify(report, null, 2);
   }
   const { environment, ...figures } = report;
-  const rows = [...Object.entries(figures), ...Object.entries(environment)];
-  return alignRows(
-    rows.map(([name, value]) => [
-      name,
-      typeof value === "number" && value >= 10_000 ? grouped(value) : String(value),
-    ]),
-  );
+  return alignRows(rowsOf({ ...figures, ...environment }));
 }
 
 /** Appends until the log reaches its size. Resolves with the number of entries. */
