@@ -1,5 +1,6 @@
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
+import { ignore } from "@dt/codec/internal";
 import { memoryBudget } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
 import { builtInDecompress } from "../batch/compression.ts";
@@ -123,5 +124,3 @@ export async function visitRecords(
     release,
   );
 }
-
-function ignore(): void {}

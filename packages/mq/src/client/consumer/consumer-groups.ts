@@ -1,3 +1,4 @@
+import { encodeNothing } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
 import { decodeSummary, type PartitionSummary } from "../../command/describe.ts";
 import { MqCommand } from "../../command/numbers.ts";
@@ -226,5 +227,3 @@ function progressOf(
     a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
   );
 }
-
-function encodeNothing(): void {}
