@@ -5,3 +5,4 @@ export { reservedBytes } from "./broker/reserved-bytes.ts";
 export { MqConnection } from "./client/mq-connection.ts";
 export { formatJobRef, parseJobRef } from "./client/queue/job-ref-text.ts";
 export { DeadJobIndex } from "./client/queue/dead-job-index.ts";
+export { ANY_JOB_STATES } from "./client/queue/job-info.ts";

@@ -1,5 +1,5 @@
 import type { JobQueue, JobRef, AnyJobState, QueueSendOptions } from "@dt/mq";
-import { formatJobRef, MqConnection, parseJobRef } from "@dt/mq/internal";
+import { ANY_JOB_STATES, formatJobRef, MqConnection, parseJobRef } from "@dt/mq/internal";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { parsePause } from "../amount.ts";
 import { appendPair, positiveInteger } from "../arguments.ts";
@@ -72,20 +72,7 @@ export function registerJobControl(job: Command, context: CliContext): void {
     );
   command("list")
     .description("list the jobs in a state; finished ones need queue set --keep-finished")
-    .addOption(
-      new Option("--state <state>", "state")
-        .choices([
-          "waiting",
-          "delayed",
-          "running",
-          "retrying",
-          "dead",
-          "completed",
-          "failed",
-          "canceled",
-        ])
-        .default("waiting"),
-    )
+    .addOption(new Option("--state <state>", "state").choices(ANY_JOB_STATES).default("waiting"))
     .option("--count <n>", "maximum number of jobs, up to 1000", positiveInteger, 100)
     .option("--cursor <cursor>", "continue an earlier list")
     .action((topic: string, options: ListOptions) => listJobs(context, topic, options));

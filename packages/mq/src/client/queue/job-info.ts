@@ -1,6 +1,6 @@
 import { JobHeader, priorityOf, type JobPriority } from "../../batch/job-headers.ts";
-import type { FinishedState, ListedJob } from "../../command/queue.ts";
-import type { JobStatus } from "../../command/work.ts";
+import { FINISHED_STATES, type FinishedState, type ListedJob } from "../../command/queue.ts";
+import { JOB_STATES, type JobStatus } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { DeadLetter } from "../worker/dead-letter.ts";
@@ -10,6 +10,8 @@ export type JobState = JobStatus["state"] | "dead";
 
 /** A queue with `keepFinishedMs` also has jobs that are `completed`, `failed` or `canceled`. A dead job is `failed` too. */
 export type AnyJobState = JobState | FinishedState;
+
+export const ANY_JOB_STATES: readonly AnyJobState[] = [...JOB_STATES, "dead", ...FINISHED_STATES];
 
 /** Identifies a job by the position of its message. It is plain JSON, so another process can use it. */
 export interface JobRef extends Delivery {

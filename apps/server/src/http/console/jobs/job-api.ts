@@ -1,7 +1,7 @@
 import { errorCode, within } from "@dt/cluster/internal";
 import type { JobSchedule, JobsOverview, JobsPage, ShownJob, WorkQueue } from "@dt/console/answers";
 import type { AnyJobInfo, JobQueue, JobRef, MqClient } from "@dt/mq";
-import { formatJobRef, parseJobRef } from "@dt/mq/internal";
+import { ANY_JOB_STATES, formatJobRef, parseJobRef } from "@dt/mq/internal";
 import { RpcError } from "@dt/rpc";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
@@ -14,16 +14,6 @@ const SHOWN_HEADERS = 50;
 const SHOWN_STACK = 10_000;
 /** An unavailable partition delays the overview or the count of dead jobs by this long at most. */
 const STATUS_MS = 2000;
-const STATES = [
-  "waiting",
-  "delayed",
-  "running",
-  "retrying",
-  "dead",
-  "completed",
-  "failed",
-  "canceled",
-] as const;
 /** The job's other fields show these. */
 const HIDDEN_HEADER = /^(?:dead-letter-.*|deliver-(?:at|to)|message-id|dt-priority)$/u;
 
@@ -64,7 +54,7 @@ export async function showJobs(
 
 async function showQueue(access: JobAccess, topic: string, given: Parameters): Promise<JobsPage> {
   const name = required(given, "queue");
-  const state = choice(given, "state", STATES);
+  const state = choice(given, "state", ANY_JOB_STATES);
   const [cursor, id] = [given.text("cursor"), given.text("id")];
   // `skip` selects the list of dead jobs that starts with the newest, and `find` searches it.
   const [skip, find] = [given.integer("skip"), given.text("find") ?? ""];
