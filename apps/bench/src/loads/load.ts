@@ -1,5 +1,9 @@
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { freePorts } from "@dt/raft/testing";
+import type { ClusterOptions } from "@dt/server";
+import type * as Prepare from "@dt/server/prepare";
 import { runClosedLoop, type Operation } from "../harness/closed-loop.ts";
 import { MachineShare } from "../harness/process-usage.ts";
 import { figuresOf, type Figures, type Scalar } from "../harness/report.ts";
@@ -27,17 +31,26 @@ export async function startServers(
   options: LoadOptions,
   protocol?: "kafka" | "etcd",
 ): Promise<KvTarget> {
-  const other = options.servers === undefined ? null : await buildOther(options.servers);
+  const other = options.servers === undefined ? {} : await serversOf(options.servers, options);
   const [port] = await freePorts(options.nodes);
   return KvTarget.open({
     ...options,
     cluster: {
       ...(protocol === undefined ? {} : { [protocol]: port }),
-      ...(other === null
-        ? {}
-        : { program: join(other.program, "../../../server/dist/src/main.js") }),
+      ...other,
     },
   });
+}
+
+/** Another commit's servers run with its own Node flags, because the heap size affects both speed and memory. */
+async function serversOf(commit: string, options: LoadOptions): Promise<Partial<ClusterOptions>> {
+  const modules = join((await buildOther(commit)).program, "../../../server/dist/src");
+  const prepare = pathToFileURL(join(modules, "prepare-process.js"));
+  // The first release does not have this module.
+  const flags = existsSync(prepare)
+    ? ((await import(prepare.href)) as typeof Prepare).serverNodeFlags()
+    : [];
+  return { program: join(modules, "main.js"), nodeFlags: [...flags, ...options.nodeFlags] };
 }
 
 /** Runs a closed loop, and adds the CPU and memory usage of the servers. */
