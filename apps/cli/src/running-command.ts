@@ -44,7 +44,7 @@ export class RunningCommand {
     terminal: Terminal,
   ) {
     const own = statOf(process.pid);
-    this.#sharedGroup = own?.NEEDS_TERMINAL === true ? own.group : null;
+    this.#sharedGroup = own?.hasTerminal === true ? own.group : null;
     const detached = this.#sharedGroup === null;
     const forward = (signal: NodeJS.Signals): void => {
       // A terminal sends Ctrl-C and Ctrl-\ to the whole shared group.
@@ -167,7 +167,7 @@ interface ProcessStat {
   readonly parent: number;
   readonly group: number;
   readonly isZombie: boolean;
-  readonly NEEDS_TERMINAL: boolean;
+  readonly hasTerminal: boolean;
 }
 
 /** Returns null if the process has exited or the system has no /proc. */
@@ -176,7 +176,7 @@ function statOf(pid: number): ProcessStat | null {
   // The fields follow the program name, which may itself contain parentheses.
   const [state, parent, group, , tty] = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const numbers = { pid, parent: Number(parent), group: Number(group) };
-  return text === "" ? null : { ...numbers, isZombie: state === "Z", NEEDS_TERMINAL: tty !== "0" };
+  return text === "" ? null : { ...numbers, isZombie: state === "Z", hasTerminal: tty !== "0" };
 }
 
 function readProc(pid: number, name: string): string {

@@ -22,7 +22,10 @@ const payWith = (fee: number) => (state: Wallet, price: number) => (state.balanc
 
 function wallet(
   pay: (write: Write) => Method<number, number>,
-  options: { migrations?: ((state: Wallet) => void)[]; ignoreDivergence?: boolean | undefined } = {},
+  options: {
+    migrations?: ((state: Wallet) => void)[];
+    ignoreDivergence?: boolean | undefined;
+  } = {},
 ) {
   return defineService({
     name: "wallet",

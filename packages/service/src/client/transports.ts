@@ -81,7 +81,7 @@ async function openPool(options: PoolOptions, waitMs: number): Promise<RpcPool> 
       return pool;
     } catch (error) {
       await pool.close();
-      if (!NOT_STARTED.has(errorCodeOf(error) ?? "") || performance.now() >= endMs) {
+      if (!NOT_STARTED.has(errorCodeOf(error)) || performance.now() >= endMs) {
         throw error;
       }
     }

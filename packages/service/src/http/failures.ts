@@ -50,7 +50,7 @@ export function describeFailure(error: unknown): {
   readonly status: number;
   readonly body: object;
 } {
-  const code = (error instanceof RpcError ? error.remoteCode : null) ?? errorCodeOf(error) ?? "";
+  const code = (error instanceof RpcError ? error.remoteCode : null) ?? errorCodeOf(error);
   const { mayHaveExecuted = true } = error as { readonly mayHaveExecuted?: boolean };
   const status = statusOf(error, code);
   const message = publicMessage(error, code, status);

@@ -96,7 +96,7 @@ export class HealthCheck {
     } catch (error) {
       return late.aborted
         ? `no result within ${formatTime(healthTimeout)}`
-        : (errorCodeOf(error) ?? "the request failed");
+        : errorCodeOf(error) || "the request failed";
     }
   }
 }
