@@ -5,12 +5,15 @@ import { RaftClient } from "@dt/raft";
 import { QUICK, until } from "@dt/test-kit";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import * as z from "zod";
+import { commandOf } from "../src/definition/description.ts";
 import {
   defineService,
   type Method,
+  reject,
   type RunningReplica,
   type StateBuilders,
 } from "../src/index.ts";
+import { versionsOf } from "../src/replica/capabilities.ts";
 import { encodeJson, EntryKind } from "../src/replica/entries.ts";
 import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
@@ -95,7 +98,9 @@ describe("state in memory", () => {
     await expect(client.pay(1000)).rejects.toMatchObject({ code: "DT_SERVICE_FAILED" });
     expect(await client.pay(1)).toBe(98);
     await cluster.settled();
-    expect(cluster.logOf(2) + cluster.logOf(3)).not.toContain("DT_RAFT_APPLY_FAILED");
+    await untilChecked(cluster, 1);
+    await cluster.settled();
+    expect(cluster.logOf(2) + cluster.logOf(3)).not.toContain("DT_SERVICE_DIVERGED");
   });
 
   test("by default stops a replica whose changed write lacks a field of its migration", async () => {
@@ -114,6 +119,31 @@ describe("state in memory", () => {
     await client.pay(1);
     await expect.poll(() => cluster.logOf(3)).toContain("DT_RAFT_APPLY_FAILED");
     expect(cluster.logOf(3)).toContain("pay has changed, and fails before the migrations");
+  });
+
+  test("by default stops a replica whose changed write rejects before its migration, and loses nothing", async () => {
+    const V1 = withFee(0, { ignoreDivergence: undefined });
+    const guarded = (state: Wallet, price: number) => {
+      if (!("isOpen" in state)) {
+        throw reject("CLOSED");
+      }
+      return (state.balance -= price);
+    };
+    const V2 = wallet((write) => write(z.int(), guarded), {
+      ignoreDivergence: undefined,
+      migrations: [(state) => void Object.assign(state, { isOpen: true })],
+    });
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.pay(1);
+    await cluster.run(3, V2);
+    await cluster.lead(1);
+    await client.pay(1);
+    await expect.poll(() => cluster.logOf(3)).toContain("DT_SERVICE_DIVERGED");
+    expect(cluster.logOf(3)).not.toContain("ignoring a divergence");
+    await cluster.deploy(V1, [3]);
+    await cluster.lead(3);
+    expect(await client.balance()).toBe(98);
   });
 
   test("stops by default once a write has a version", async () => {
@@ -362,6 +392,30 @@ describe('state: "sqlite"', NEEDS_SQLITE, () => {
     await cluster.deploy(V1, [3]);
     await cluster.lead(3);
     expect(await client.count()).toBe(2);
+  });
+
+  test("by default keeps a replica stopped that has stored the rejection of an acknowledged write", async () => {
+    const lenient = { ...V1, ignoreDivergence: undefined };
+    const V2 = notes("inputs", [TABLE, COLUMN], () => {
+      throw reject("CLOSED");
+    });
+    const leader = await openReplica(lenient);
+    const follower = await openReplica({ ...V2, ignoreDivergence: undefined });
+    const applyBoth = (bizType: number, payload: Buffer) =>
+      [leader, follower].map(({ apply }) => apply(bizType, payload));
+    applyBoth(EntryKind.upgrade, encodeJson(leader.replica.progress.pending()));
+    const add = V1.methods.add;
+    const write = leader.replica.inputs.encodeWrite(versionsOf("add", add)[0]!, "", "1", "seed");
+    expect(applyBoth(commandOf(V1.name, "add", add), write)).toEqual([
+      1,
+      expect.stringContaining("CLOSED"),
+    ]);
+    follower.replica.close();
+
+    const rolledBack = await openReplica(lenient, follower.directory);
+    expect(() => rolledBack.apply(EntryKind.check, leader.replica.inputs.encodeCheck())).toThrow(
+      "DT_SERVICE_DIVERGED",
+    );
   });
 
   test("stops a replica whose changed write stores other values, and rebuilds it as the error says", async () => {

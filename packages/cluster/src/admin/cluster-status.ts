@@ -268,7 +268,7 @@ export function problemsOf(replicas: readonly Found[]): GroupRow["problems"] {
     }
     const differs = hasMajority
       ? `the replica differs from the majority since entry ${divergedIndex}; replace the node`
-      : "the replicas differ and no majority agrees, so a write has changed or is not deterministic; correct it, and replace every node but the leader";
+      : "the replicas differ and no majority agrees, so a write has changed or is not deterministic; correct it, find the node that has the right data, and replace the others";
     return { nodeId, code, reason: differs };
   });
 }

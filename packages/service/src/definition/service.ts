@@ -180,9 +180,8 @@ export interface ReplicatedOptions<State, M extends Methods> {
   /**
    * Keeps a replica running and leading although it differs from the others. It only logs the difference, so acknowledged writes
    * may be lost. Set it to start a service whose replicas have stopped with DT_SERVICE_DIVERGED, and undo that afterwards.
-   * Default: false with `database` or if a write has a `version`. Otherwise, a replica only logs results that differ. It
-   * stops if a changed write fails with a SQL error or a TypeError before its migration. If it differs from a majority, it
-   * serves no call until a restart.
+   * Default: false with `database` or if any write has a `version`. Other services have a default between true and false, which
+   * the section "Divergence" of the service reference describes.
    */
   readonly ignoreDivergence?: boolean | undefined;
 }

@@ -138,12 +138,15 @@ export class InputLog {
     const outcome = this.#runner.write(name, start, this.#checksumBefore(index), (state) =>
       (method.run as Write)(state, input, context),
     );
-    // The write probably needs its migration, and has succeeded on the leader. Stop before the failure is stored.
-    const isPremature = outcome.failure?.code === FAILED && progress.fit === Fit.newer;
-    if (isPremature && !isOld && payload.f !== this.#sources.get(method.run)) {
-      const what = `${name} has changed, and fails before the migrations of this version have run`;
-      const { cause } = outcome.failure;
-      this.#runner.stop(progress.diverged(what, ON_THE_LEADER, cause), suggestsOldSchema(cause));
+    const failsBeforeMigration = outcome.failure !== null && progress.fit === Fit.newer;
+    if (failsBeforeMigration && !isOld && payload.f !== this.#sources.get(method.run)) {
+      const { code, cause } = outcome.failure;
+      if (code === FAILED && suggestsOldSchema(cause)) {
+        // The write has probably succeeded on the leader. Stop before the failure is stored.
+        const what = `${name} has changed, and fails before the migrations of this version have run`;
+        this.#runner.stop(progress.diverged(what, ON_THE_LEADER, cause), true);
+      }
+      progress.prematureIndex = index;
     }
     return this.#record(index, outcome);
   }
@@ -211,11 +214,15 @@ export class InputLog {
       }
       if (own[1] !== checksum) {
         const what = `the results up to entry ${index} are not the acknowledged ones, so a write has changed or is not deterministic`;
-        this.#runner.stop(progress.diverged(what, `${ON_THE_LEADER}. ${this.#backend.remedy}`));
+        const remedy = `${ON_THE_LEADER}. ${this.#backend.remedy}`;
+        this.#runner.stop(progress.diverged(what, remedy), progress.prematureIndex > 0);
         // Later checks pass again if the later results match.
         progress.checksum = (progress.checksum + checksum - own[1]) >>> 0;
       }
       this.confirmedIndex = index;
+      if (index >= progress.prematureIndex) {
+        progress.prematureIndex = 0;
+      }
     }
     progress.mark = [progress.index, progress.checksum];
     return NO_RESULT;
@@ -242,7 +249,7 @@ export class InputLog {
 
 /**
  * Whether a write's error, or its direct cause, is what a missing table, column or field produces. An error that the write
- * throws on purpose probably occurs on every replica, and stopping for it would cost the quorum.
+ * throws on purpose may occur on every replica, so the next check decides whether the replica stops.
  */
 function suggestsOldSchema(error: unknown): boolean {
   return [error, error instanceof Error ? error.cause : undefined].some(

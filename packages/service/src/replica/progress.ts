@@ -20,7 +20,7 @@ type Saved = [
   index: number,
   enabled: string[],
   // 0.3.0 ignores this element. It cannot open data that depends on it, because it lacks an enabled capability.
-  more?: { head: string; mark: Mark; upgradeIndex: number },
+  more?: { head: string; mark: Mark; upgradeIndex: number; prematureIndex?: number },
 ];
 
 /** The values that dt replicates beside the user's state. A backend stores them in every commit and snapshot. */
@@ -45,6 +45,11 @@ export class Progress {
    * earlier entries, so that a new member starts from a snapshot.
    */
   upgradeIndex = 0;
+  /**
+   * The last write that has failed with changed code before its migration, until a check covers it; otherwise 0. If that check
+   * finds other results, the replica has probably lost an acknowledged write.
+   */
+  prematureIndex = 0;
   readonly #service: ReplicatedService;
 
   constructor(service: ReplicatedService, shard: number) {
@@ -77,14 +82,9 @@ export class Progress {
   }
 
   save(): string {
-    const { checksum, index, enabled, head, mark, upgradeIndex } = this;
-    return JSON.stringify([
-      1,
-      checksum,
-      index,
-      [...enabled],
-      { head, mark, upgradeIndex },
-    ] satisfies Saved);
+    const { checksum, index, enabled, head, mark, upgradeIndex, prematureIndex } = this;
+    const more = { head, mark, upgradeIndex, ...(prematureIndex > 0 && { prematureIndex }) };
+    return JSON.stringify([1, checksum, index, [...enabled], more] satisfies Saved);
   }
 
   /** Null is the start. Throws DT_SERVICE_VERSION, and then changes nothing. */
@@ -99,12 +99,16 @@ export class Progress {
     this.head = more?.head ?? "";
     this.mark = more?.mark ?? [0, 0];
     this.upgradeIndex = Math.max(more?.upgradeIndex ?? 0, Math.sign(index));
+    this.prematureIndex = more?.prematureIndex ?? 0;
     this.#setEnabled(enabled);
   }
 
   /** Throws DT_SERVICE_VERSION unless this version can use data for which these capabilities are enabled. */
   checkKnown(capabilities: readonly string[]): void {
     const missing = missingIn(this.capabilities, capabilities);
+    if (missing.includes(EFFECTS)) {
+      throw this.otherVersion(EFFECTS, "Define the service with database instead of state");
+    }
     if (missing.length > 0) {
       const mayHaveFailed =
         missing.some((each) => isMigration(each)) && !capabilities.includes(EFFECTS);
@@ -123,7 +127,7 @@ export class Progress {
   diverged(what: string, remedy: string, cause?: unknown): MethodError {
     const message =
       `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}. ` +
-      "To start a stopped replica with its own state instead, set ignoreDivergence to true in defineService";
+      "The last resort for a stopped replica is ignoreDivergence: true in defineService, which can lose acknowledged writes";
     return new MethodError(DIVERGED, message, { cause, mayHaveExecuted: true });
   }
 
