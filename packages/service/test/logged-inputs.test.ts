@@ -1,7 +1,8 @@
 import { globSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { ClusterAdmin } from "@dt/cluster";
+import { ClusterAdmin, restoreBackup, saveBackup } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
 import { QUICK, until } from "@dt/test-kit";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import * as z from "zod";
@@ -11,11 +12,12 @@ import {
   type Method,
   reject,
   type RunningReplica,
+  serviceKind,
   type StateBuilders,
 } from "../src/index.ts";
 import { versionsOf } from "../src/replica/capabilities.ts";
 import { encodeJson, EntryKind } from "../src/replica/entries.ts";
-import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { Cluster, NEEDS_SQLITE, scratch } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 
@@ -40,6 +42,20 @@ function wallet(
 }
 const withFee = (fee: number, options?: Parameters<typeof wallet>[1]) =>
   wallet((write) => write(z.int(), payWith(fee)), options);
+
+/** A version whose write has changed without a `version`, and rejects until its migration has run. */
+function withClosedWallet(ignoreDivergence: boolean | undefined) {
+  const guarded = (state: Wallet, price: number) => {
+    if (!("isOpen" in state)) {
+      throw reject("CLOSED");
+    }
+    return (state.balance -= price);
+  };
+  return wallet((write) => write(z.int(), guarded), {
+    ignoreDivergence,
+    migrations: [(state) => void Object.assign(state, { isOpen: true })],
+  });
+}
 
 /** Waits until the log ends with a check of the last write, which the leader adds by itself. */
 const untilChecked = (cluster: Cluster, nodeId: number) =>
@@ -123,16 +139,7 @@ describe("state in memory", () => {
 
   test("by default stops a replica whose changed write rejects before its migration, and loses nothing", async () => {
     const V1 = withFee(0, { ignoreDivergence: undefined });
-    const guarded = (state: Wallet, price: number) => {
-      if (!("isOpen" in state)) {
-        throw reject("CLOSED");
-      }
-      return (state.balance -= price);
-    };
-    const V2 = wallet((write) => write(z.int(), guarded), {
-      ignoreDivergence: undefined,
-      migrations: [(state) => void Object.assign(state, { isOpen: true })],
-    });
+    const V2 = withClosedWallet(undefined);
     const cluster = await Cluster.start(V1, 3);
     const client = await cluster.connect(V1);
     await client.pay(1);
@@ -144,6 +151,66 @@ describe("state in memory", () => {
     await cluster.deploy(V1, [3]);
     await cluster.lead(3);
     expect(await client.balance()).toBe(98);
+  });
+
+  test.each([
+    ["needs its migration", withClosedWallet(false)],
+    ["has another result", wallet((write) => write(z.int(), (state) => (state.balance = 0)))],
+  ])("a leader whose changed write %s transfers leadership to the majority", async (_, V2) => {
+    const V1 = withFee(0);
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.pay(1);
+    await cluster.deploy(V2, [3]);
+    await cluster.lead(1);
+    await cluster.settled();
+    await cluster.group(1)!.transferLeadership(3);
+    await until("node 2 to lead", () => cluster.group(2)?.isLeader);
+    expect(await client.pay(1)).toBe(98);
+    await expect.poll(() => cluster.logOf(3)).toContain("DT_SERVICE_DIVERGED");
+    await cluster.deploy(V1, [3]);
+    expect(await client.pay(1)).toBe(97);
+    expect(cluster.logOf(1) + cluster.logOf(2)).not.toContain("DT_SERVICE_DIVERGED");
+  });
+
+  test.each([
+    ["rejects before its migration", withClosedWallet(undefined)],
+    ["has another result", wallet((write) => write(z.int(), (state) => (state.balance = 0)))],
+  ])("a follower whose changed write %s serves no read before the check", async (_, V2) => {
+    const V1 = withFee(0, { ignoreDivergence: V2.ignoreDivergence });
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.pay(1);
+    await cluster.deploy(V2, [3]);
+    await cluster.lead(1);
+    const readAll = () =>
+      Promise.all([1, 2, 3, 4, 5, 6].map(() => client.balance(undefined, { replica: true })));
+    await readAll();
+    await client.pay(1);
+    expect(new Set(await readAll())).toEqual(new Set([98]));
+  });
+
+  test("restores every write from the leader after its changed constant has stopped the majority", async () => {
+    const cluster = await Cluster.start(withFee(1), 3);
+    const client = await cluster.connect(withFee(1));
+    await client.pay(9);
+    await cluster.deploy(withFee(5), [3]);
+    await cluster.lead(3);
+    expect(await client.pay(9)).toBe(76);
+    for (const nodeId of [1, 2]) {
+      await expect.poll(() => cluster.logOf(nodeId)).toContain("DT_SERVICE_DIVERGED");
+    }
+    await cluster.stopAll();
+    const file = join(scratch(), "backup");
+    const kinds = { wallet: serviceKind(withFee(5)) };
+    await saveBackup(file, { dataDirs: [cluster.dataDir(3)], kinds });
+    const [port = 0] = await freePorts(1);
+    const restored = new Cluster([port], {});
+    const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+    const dataDir = restored.dataDir(1);
+    await restoreBackup(file, { clusterId: "wallet", nodeId: 1, members, dataDir });
+    await restored.run(1, withFee(1));
+    expect(await (await restored.connect(withFee(1))).pay(9)).toBe(66);
   });
 
   test("stops by default once a write has a version", async () => {

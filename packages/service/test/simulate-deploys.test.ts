@@ -115,7 +115,7 @@ test.each([
   ["in a database", holdsInDatabase(), []],
 ] as const)("timers run %s", NEEDS_SQLITE, async (_, service, deploys) => {
   const report = await simulateService(service as ReturnType<typeof holdsInMemory>, {
-    seed: 1,
+    seed: 2,
     deploys,
     write: (random) => ["hold", random.int(0, 2000)],
   });

@@ -167,7 +167,8 @@ export interface ReplicatedOptions<State, M extends Methods> {
    * A migration that contains `PRAGMA foreign_keys = OFF` runs without `ON DELETE` actions, and its foreign keys are checked at
    * the end. With `database`, so does one that contains `DROP TABLE`. `BEGIN` and `COMMIT` are ignored.
    *
-   * With state in memory, the leader tries a migration on a copy. A failed migration enables nothing, and the leader
+   * With state in memory, a migration changes its argument, as in `(state) => void (state.tags = new Map())`. The leader tries
+   * it on a copy. A failed migration enables nothing, and the leader
    * retries it every 30 seconds.
    */
   readonly migrations?: readonly (string | ((state: State) => void))[] | undefined;

@@ -20,7 +20,7 @@ const PAUSE_MS = 30_000;
 
 /** Keeps the state in memory, and reports a method or a state that breaks the rules for it. */
 export class MemoryBackend implements Backend {
-  readonly remedy = "If the replica stops again, replace the node";
+  readonly remedy = "If the replica stops again while a majority runs, replace the node";
   state: object;
   canSave = true;
   /** Checks the whole state around every write and read. */

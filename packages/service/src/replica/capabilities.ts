@@ -49,13 +49,22 @@ export function migrationCapability(migration: unknown, at: number): string {
 }
 
 /** What a member announces beside its capabilities. These names are only compared, and never enabled. */
-export function factsOf({ state, migrations }: ReplicatedService): string[] {
+export function factsOf({ state, migrations, methods }: ReplicatedService): string[] {
   const sources = migrations.flatMap((migration, at) =>
     typeof migration === "string"
       ? []
       : `${sourceOf(migrationCapability(migration, at))}${checksumOf(String(migration))}`,
   );
-  return state === "sqlite" ? [SQLITE_VERSION + process.versions["sqlite"], ...sources] : sources;
+  const writes = Object.values(methods).flatMap(({ kind, run }) =>
+    kind === "write" ? String(run) : [],
+  );
+  const facts = [...sources, sourceOf("the writes") + checksumOf(writes.join())];
+  return state === "sqlite" ? [SQLITE_VERSION + process.versions["sqlite"], ...facts] : facts;
+}
+
+/** Compares what two members announce. It does not detect a change in a function or a constant that a write uses. */
+export function isSameCode(a: readonly string[], b: readonly string[]): boolean {
+  return a.length === b.length && a.every((each) => b.includes(each));
 }
 
 /** Whether a member has a capability in the same form. A migration function that is being corrected has two texts for a while. */

@@ -2,7 +2,7 @@
 import { crc32 as crc32OfText } from "node:zlib";
 import { crc32 } from "@dt/codec";
 import { commandOf } from "../definition/description.ts";
-import type { ReplicatedService, WriteContext } from "../definition/service.ts";
+import { isStrict, type ReplicatedService, type WriteContext } from "../definition/service.ts";
 import { decodeValue } from "../definition/values.ts";
 import { FAILED } from "../errors.ts";
 import type { Backend } from "./backend.ts";
@@ -33,7 +33,7 @@ interface TriedUpgrade extends Upgrade {
 }
 
 const ON_THE_LEADER =
-  "Start the version that wrote the log, and give each changed write a new version";
+  "Start the version that wrote the log, which may be newer than this one, and give each changed write a new version";
 
 /** Encodes and applies the entries of a log that has the inputs of writes. Every replica runs the user's code. */
 export class InputLog {
@@ -42,6 +42,7 @@ export class InputLog {
   readonly #progress: Progress;
   readonly #runner: MethodRunner;
   readonly #backend: Backend;
+  readonly #isStrict: boolean;
   readonly #writes = new Map<number, readonly Version[]>();
   readonly #sources = new Map<unknown, number>();
 
@@ -54,6 +55,7 @@ export class InputLog {
     this.#progress = progress;
     this.#runner = runner;
     this.#backend = backend;
+    this.#isStrict = isStrict(service);
     for (const [name, method] of Object.entries(service.methods)) {
       if (method.kind === "write") {
         const versions = versionsOf(name, method);
@@ -138,15 +140,15 @@ export class InputLog {
     const outcome = this.#runner.write(name, start, this.#checksumBefore(index), (state) =>
       (method.run as Write)(state, input, context),
     );
-    const failsBeforeMigration = outcome.failure !== null && progress.fit === Fit.newer;
-    if (failsBeforeMigration && !isOld && payload.f !== this.#sources.get(method.run)) {
-      const { code, cause } = outcome.failure;
-      if (code === FAILED && suggestsOldSchema(cause)) {
+    const premature = progress.fit === Fit.newer ? outcome.failure : null;
+    const isSuspect = premature !== null || this.#isStrict;
+    if (isSuspect && !isOld && payload.f !== this.#sources.get(method.run)) {
+      if (premature?.code === FAILED && suggestsOldSchema(premature.cause)) {
         // The write has probably succeeded on the leader. Stop before the failure is stored.
         const what = `${name} has changed, and fails before the migrations of this version have run`;
-        this.#runner.stop(progress.diverged(what, ON_THE_LEADER, cause), true);
+        this.#runner.stop(progress.diverged(what, ON_THE_LEADER, premature.cause), true);
       }
-      progress.prematureIndex = index;
+      progress.suspectIndex = index;
     }
     return this.#record(index, outcome);
   }
@@ -215,13 +217,13 @@ export class InputLog {
       if (own[1] !== checksum) {
         const what = `the results up to entry ${index} are not the acknowledged ones, so a write has changed or is not deterministic`;
         const remedy = `${ON_THE_LEADER}. ${this.#backend.remedy}`;
-        this.#runner.stop(progress.diverged(what, remedy), progress.prematureIndex > 0);
+        this.#runner.stop(progress.diverged(what, remedy), progress.suspectIndex > 0);
         // Later checks pass again if the later results match.
         progress.checksum = (progress.checksum + checksum - own[1]) >>> 0;
       }
       this.confirmedIndex = index;
-      if (index >= progress.prematureIndex) {
-        progress.prematureIndex = 0;
+      if (index >= progress.suspectIndex) {
+        progress.suspectIndex = 0;
       }
     }
     progress.mark = [progress.index, progress.checksum];

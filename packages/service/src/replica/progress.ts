@@ -20,7 +20,7 @@ type Saved = [
   index: number,
   enabled: string[],
   // 0.3.0 ignores this element. It cannot open data that depends on it, because it lacks an enabled capability.
-  more?: { head: string; mark: Mark; upgradeIndex: number; prematureIndex?: number },
+  more?: { head: string; mark: Mark; upgradeIndex: number; suspectIndex?: number },
 ];
 
 /** The values that dt replicates beside the user's state. A backend stores them in every commit and snapshot. */
@@ -46,10 +46,10 @@ export class Progress {
    */
   upgradeIndex = 0;
   /**
-   * The last write that has failed with changed code before its migration, until a check covers it; otherwise 0. If that check
-   * finds other results, the replica has probably lost an acknowledged write.
+   * The last write that this replica may have lost, until a check covers it; otherwise 0. Its text differs from the leader's. Unless the
+   * service is strict, it has also failed before its migration. A follower serves no linearizable read meanwhile, and stops if the check fails.
    */
-  prematureIndex = 0;
+  suspectIndex = 0;
   readonly #service: ReplicatedService;
 
   constructor(service: ReplicatedService, shard: number) {
@@ -77,13 +77,15 @@ export class Progress {
     if (added.includes(CHECKED) || added.includes(EFFECTS)) {
       // Replicas that already differed must not stop at the first check.
       this.checksum = 0;
+      // No check follows the switch to effects.
+      this.suspectIndex = 0;
     }
     this.#setEnabled([...this.enabled, ...added]);
   }
 
   save(): string {
-    const { checksum, index, enabled, head, mark, upgradeIndex, prematureIndex } = this;
-    const more = { head, mark, upgradeIndex, ...(prematureIndex > 0 && { prematureIndex }) };
+    const { checksum, index, enabled, head, mark, upgradeIndex, suspectIndex } = this;
+    const more = { head, mark, upgradeIndex, ...(suspectIndex > 0 && { suspectIndex }) };
     return JSON.stringify([1, checksum, index, [...enabled], more] satisfies Saved);
   }
 
@@ -99,7 +101,7 @@ export class Progress {
     this.head = more?.head ?? "";
     this.mark = more?.mark ?? [0, 0];
     this.upgradeIndex = Math.max(more?.upgradeIndex ?? 0, Math.sign(index));
-    this.prematureIndex = more?.prematureIndex ?? 0;
+    this.suspectIndex = more?.suspectIndex ?? 0;
     this.#setEnabled(enabled);
   }
 

@@ -6,7 +6,7 @@ import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { MemoryBackend } from "../memory/memory-backend.ts";
 import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
 import type { Backend, Storage } from "./backend.ts";
-import { factsOf, Fit, fitOf } from "./capabilities.ts";
+import { factsOf, Fit, fitOf, isSameCode } from "./capabilities.ts";
 import { EffectLog } from "./effect-log.ts";
 import { DECLINED, type Entry, EntryKind } from "./entries.ts";
 import { InputLog } from "./input-log.ts";
@@ -22,6 +22,8 @@ export class Replica {
   readonly service: ReplicatedService;
   readonly backend: Backend;
   readonly progress: Progress;
+  /** What this member announces to the others. */
+  readonly code: readonly string[];
   readonly runner: MethodRunner;
   readonly inputs: InputLog;
   /** Null for state in memory. */
@@ -53,12 +55,19 @@ export class Replica {
         : new MemoryBackend(name, state(), logger);
     const runner = new MethodRunner(service, backend, logger);
     this.progress = progress;
+    this.code = [...progress.capabilities, ...factsOf(service)];
     this.backend = backend;
     this.runner = runner;
     this.inputs = new InputLog(service, progress, runner, backend);
     this.effects =
       backend instanceof SqliteBackend ? new EffectLog(progress, runner, backend) : null;
     this.stateMachine = makeStateMachine(this, (index) => this.#onOutvoted(index));
+  }
+
+  /** Whether a leader with other code than the majority could stop that majority. */
+  get needsMajorityCode(): boolean {
+    const { isChecked, hasEffects } = this.progress;
+    return isChecked && !hasEffects && isStrict(this.service);
   }
 
   /** Returns the entry's result. Throws for a fault of the machine, an entry of another version, or a divergence. */
@@ -113,7 +122,7 @@ function makeStateMachine(
   const storage = withoutWrongSnapshots(backend.attach(progress), replica);
   return {
     ...storage,
-    replicaCapabilities: [...progress.capabilities, ...factsOf(replica.service)],
+    replicaCapabilities: replica.code,
     servesStaleReads: true,
     // An input that follows the switch to effects is declined, so it needs no method.
     accepts: (bizType) =>
@@ -140,8 +149,9 @@ function makeStateMachine(
       return effects === null && replica.outvotedIndex === 0;
     },
     acceptsSuccessor: (capabilities) =>
-      !progress.hasEffects ||
-      [Fit.exact, progress.fit].includes(fitOf(capabilities, progress.enabled)),
+      progress.hasEffects
+        ? [Fit.exact, progress.fit].includes(fitOf(capabilities, progress.enabled))
+        : !replica.needsMajorityCode || isSameCode(capabilities, replica.code),
     encodeResult: (result) => result,
     decodeResult: (bytes) => bytes,
     declinedResult: DECLINED,

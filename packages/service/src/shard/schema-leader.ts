@@ -1,4 +1,4 @@
-import { Fit, fitOf, isMigration } from "../replica/capabilities.ts";
+import { Fit, fitOf, isMigration, isSameCode } from "../replica/capabilities.ts";
 import type { ShardContext } from "./shard-context.ts";
 
 /** How long the leader avoids the node that it has replaced, which is probably stopping, and one to which a transfer has failed. */
@@ -12,7 +12,10 @@ const MAX_LAG = 10_000;
  */
 const Rank = { canary: 0, older: 1, canMigrate: 2, exact: 3 } as const;
 
-/** Makes leadership follow the schema of a database: the voter whose code has exactly the applied migrations should lead. */
+/**
+ * Chooses the leader during a deploy. With a database, the voter whose code has exactly the applied migrations should lead. With logged
+ * inputs, a voter with the majority's code should lead.
+ */
 export class SchemaLeader {
   readonly #context: ShardContext;
   readonly #avoidedUntilMs = new Map<number, number>();
@@ -82,6 +85,30 @@ export class SchemaLeader {
     return own === Rank.canMigrate ? pendingOf(progress.capabilities) : [];
   }
 
+  /**
+   * Transfers leadership if a majority runs other code, and then rejects with DT_RAFT_NOT_LEADER. A strict replica stops when its
+   * result differs from the leader's, so a changed write on the leader would stop that majority.
+   */
+  async followMajority(): Promise<void> {
+    const { group, replica } = this.#context;
+    if (!replica.needsMajorityCode) {
+      return;
+    }
+    const members = await group.memberCapabilities();
+    const { voters, witnesses = [] } = group.configuration;
+    const others = voters.flatMap((id) => {
+      const code = witnesses.includes(id) ? null : (members.get(id) ?? null);
+      return code === null || isSameCode(code, replica.code) ? [] : { id, code };
+    });
+    for (const { id, code } of others) {
+      const count = others.filter((other) => isSameCode(other.code, code)).length;
+      // The previous leader is probably stopping.
+      if (2 * count > voters.length && id !== group.previousLeaderId && this.#mayTake(id, true)) {
+        await this.#transfer(id);
+      }
+    }
+  }
+
   #mayTake(id: number, isServing: boolean): boolean {
     const { commitIndex, progress } = this.#context.group.status();
     const matchIndex = progress.find(({ nodeId }) => nodeId === id)?.matchIndex ?? 0;
@@ -94,7 +121,7 @@ export class SchemaLeader {
     const context = this.#context;
     const { group, logger } = context;
     const { groupId, term } = group;
-    logger.info({ groupId, to }, "transferring leadership to a node whose code fits the schema");
+    logger.info({ groupId, to }, "transferring leadership to a node whose code fits better");
     await group.transferLeadership(to).catch((err: unknown) => {
       this.#avoidedUntilMs.set(to, context.nowMs() + AVOID_MS);
       logger.info({ groupId, to, err }, "leadership transfer failed");

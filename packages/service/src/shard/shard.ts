@@ -236,9 +236,10 @@ export class Shard {
   }
 
   #read({ name, method }: Version, mode: number, input: unknown, call: Call): void {
-    const { replica } = this.#context;
+    const { replica, group } = this.#context;
+    const mayLackWrite = replica.progress.suspectIndex > 0 && !group.isLeader;
     // A migration may have been applied while the read waited.
-    if (!this.#mayRun(mode)) {
+    if (!this.#mayRun(mode) || (mayLackWrite && mode !== ReadMode.stale)) {
       call.fail(this.#context.retry());
       return;
     }

@@ -101,7 +101,9 @@ export class Upgrader {
     const { group, replica } = this.#context;
     do {
       if (replica.progress.fit === Fit.exact && replica.progress.pending().length === 0) {
+        // Writes do not wait for this, because a member that is down would delay every failover.
         this.#settledTerm = group.term;
+        await this.#schemaLeader.followMajority();
         return;
       }
       await this.settle();
@@ -127,6 +129,7 @@ export class Upgrader {
   async #upgradeInputs(): Promise<void> {
     const { group, replica } = this.#context;
     const { progress } = replica;
+    await this.#schemaLeader.followMajority();
     const members = [...(await group.memberCapabilities())];
     // A new group does not wait for members that are down. An older one among them stops when it starts.
     const { isNew } = progress;
