@@ -10,9 +10,11 @@ const SMALL_NODE_BYTES = 2048 * MIB;
  */
 export function serverNodeFlags(): string[] {
   const memoryBytes = availableBytes();
-  const heapMiB = Math.min(Math.max(Math.floor(memoryBytes / 8 / MIB), 16), 64);
+  const isSmall = memoryBytes < SMALL_NODE_BYTES;
+  // With 64 MiB, a node serves etcd ranges a sixth slower in its first seconds. With 128 MiB, it keeps the garbage of a burst.
+  const heapMiB = isSmall ? Math.min(Math.max(Math.floor(memoryBytes / 8 / MIB), 16), 64) : 96;
   // The young generation gets twice this size. V8 would double that on a large node.
-  const young = memoryBytes >= SMALL_NODE_BYTES ? ["--max-semi-space-size=16"] : [];
+  const young = isSmall ? [] : ["--max-semi-space-size=16"];
   return [`--initial-heap-size=${heapMiB}`, ...young, "--disable-sigusr1"];
 }
 
