@@ -26,7 +26,7 @@ const Hello = defineService({
     ),
     who: call((_, { caller }) => `${caller} ${context.getStore() ?? ""}`.trim()),
     echo: call(z.unknown(), (value) => value),
-    date: call(() => ({ list: [new Date(0)] }) as unknown),
+    date: call(() => ({ list: [new Date(0)] })),
     deny: call(() => {
       throw reject("CLOSED", "come back tomorrow");
     }),

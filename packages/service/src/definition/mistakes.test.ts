@@ -15,7 +15,7 @@ test("a method that always fails does not compile", () => {
     // @ts-expect-error A map.
     all: read(() => new Map<string, number>()),
     // @ts-expect-error A date in a row.
-    rows: read(z.int(), (_, id) => [{ id, at: new Date(0) }]),
+    row: read(z.int(), (_, id) => ({ id, at: new Date(0) })),
   });
   expect(() => defineService({ name: "shop", state, methods })).toThrow("must be synchronous");
 });
@@ -113,6 +113,24 @@ test("a result that is JSON only if it is null compiles, except with database", 
     }),
   ];
   expect(services).toHaveLength(3);
+});
+
+test("a result that is JSON only if it is empty compiles, except with database", () => {
+  const result = { rows: [] as { at: Date }[], byName: {} as Record<string, Date> };
+  const strict = ({ read }: StateBuilders<SqliteDatabase>): Methods => ({
+    // @ts-expect-error Dates in an array.
+    rows: read(() => result.rows),
+    // @ts-expect-error Dates in a record.
+    byName: read(() => result.byName),
+  });
+  const services: ReplicatedService[] = [
+    defineService({ name: "a", database: "sqlite", methods: strict }),
+    defineService({ name: "a", state, methods: ({ read }) => ({ all: read(() => result) }) }),
+  ];
+  expect(services.map(({ methods }) => Object.keys(methods))).toEqual([
+    ["rows", "byName"],
+    ["all"],
+  ]);
 });
 
 test.for(["read", "write"])("a condition can choose %s as the builder", (kind) => {

@@ -38,13 +38,22 @@ type IsMemberNotJson<T, Ignored, Depth extends unknown[]> = T extends
   ? false
   : T extends NeverJson
     ? true
-    : Depth["length"] extends 4
+    : true extends IsTooDeep<Depth> | MayStayEmpty<T, Ignored>
       ? false
       : T extends readonly (infer Item)[]
         ? IsNotJson<Item, Ignored, [...Depth, 0]>
         : true extends { [Key in keyof T]: IsPropertyNotJson<T, Key, Ignored, Depth> }[keyof T]
           ? true
           : false;
+
+type IsTooDeep<Depth extends unknown[]> = Depth["length"] extends 4 ? true : false;
+
+/** An empty array or record is JSON, whatever the type of its items. It is ignored where null is. */
+type MayStayEmpty<T, Ignored> = null extends Ignored
+  ? false
+  : (T extends readonly unknown[] ? [] : Record<never, never>) extends T
+    ? true
+    : false;
 
 /** An optional property may always be absent. */
 type IsPropertyNotJson<
