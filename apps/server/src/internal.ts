@@ -1,5 +1,6 @@
 // For the other packages of this repository. These names can change in any release.
 export { findFreePort } from "./local-cluster/free-port.ts";
+export { initialHeapFlag } from "./process/node-flags.ts";
 export type { StoreInfo } from "./gen/stores.ts";
 export { asStore } from "./stores/flat-store.ts";
 export { describeUnknownStore, findStore, type Store, type StoreWatch } from "./stores/store.ts";

@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
 import { describeExit, prepareCluster, type Cluster } from "@dt/server";
-import { findFreePort } from "@dt/server/internal";
+import { findFreePort, initialHeapFlag } from "@dt/server/internal";
 import { peakMiB } from "../harness/process-usage.ts";
 import { codeOf } from "./outcomes.ts";
 
@@ -48,8 +48,9 @@ export class CappedCluster {
       settings: { log: { level: "warn" }, http: { maxConnections: httpConnections } },
       readyTimeoutMs: 60_000,
       nodeFlags: [
-        // The heap that Node.js chooses in a container of this size.
+        // The heap that Node.js and the server choose in a container of this size.
         `--max-old-space-size=${Math.ceil(memoryMib / 2)}`,
+        initialHeapFlag(memoryMib * 2 ** 20),
         `--import=${new URL(`server-probe.js?${query.toString()}`, import.meta.url).href}`,
         ...nodeFlags,
       ],

@@ -10,12 +10,16 @@ const SMALL_NODE_BYTES = 2048 * MIB;
  */
 export function serverNodeFlags(): string[] {
   const memoryBytes = availableBytes();
-  const isSmall = memoryBytes < SMALL_NODE_BYTES;
-  // With 64 MiB, a node serves etcd ranges a sixth slower in its first seconds. With 128 MiB, it keeps the garbage of a burst.
-  const heapMiB = isSmall ? Math.min(Math.max(Math.floor(memoryBytes / 8 / MIB), 16), 64) : 96;
   // The young generation gets twice this size. V8 would double that on a large node.
-  const young = isSmall ? [] : ["--max-semi-space-size=16"];
-  return [`--initial-heap-size=${heapMiB}`, ...young, "--disable-sigusr1"];
+  const young = memoryBytes < SMALL_NODE_BYTES ? [] : ["--max-semi-space-size=16"];
+  return [initialHeapFlag(memoryBytes), ...young, "--disable-sigusr1"];
+}
+
+/** Returns the flag that sets the initial heap of a node with this much memory. */
+export function initialHeapFlag(memoryBytes: number): string {
+  const smallMiB = Math.min(Math.max(Math.floor(memoryBytes / 8 / MIB), 16), 64);
+  // With 64 MiB, a node serves etcd ranges a sixth slower in its first seconds. With 128 MiB, it keeps the garbage of a burst.
+  return `--initial-heap-size=${memoryBytes < SMALL_NODE_BYTES ? smallMiB : 96}`;
 }
 
 /** Returns the `serverNodeFlags` that this process was not started with. */
