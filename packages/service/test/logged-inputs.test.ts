@@ -4,7 +4,7 @@ import { ClusterAdmin, restoreBackup, saveBackup } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { QUICK, until } from "@dt/test-kit";
-import { describe, expect, expectTypeOf, test } from "vitest";
+import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { commandOf } from "../src/definition/description.ts";
 import {
@@ -17,6 +17,7 @@ import {
 } from "../src/index.ts";
 import { versionsOf } from "../src/replica/capabilities.ts";
 import { encodeJson, EntryKind } from "../src/replica/entries.ts";
+import { ShardContext } from "../src/shard/shard-context.ts";
 import { Cluster, NEEDS_SQLITE, scratch } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
 import { openReplica } from "./replica.kit.ts";
@@ -188,6 +189,30 @@ describe("state in memory", () => {
     await readAll();
     await client.pay(1);
     expect(new Set(await readAll())).toEqual(new Set([98]));
+  });
+
+  test("a leader with a changed write counts the code of a voter that has crashed", async () => {
+    const V1 = withFee(0);
+    const V2 = wallet((write) => write(z.int(), (state) => (state.balance = 0)));
+    const cluster = await Cluster.start(V1, 5);
+    const client = await cluster.connect(V1);
+    await client.pay(1);
+    await cluster.settled();
+    const asked = vi.spyOn(ShardContext.prototype, "askMembers");
+    onTestFinished(() => asked.mockRestore());
+    await cluster.deploy(V2, [3]);
+    await until("node 3 to know the code of all members", () =>
+      (asked.mock.contexts as ShardContext[]).some(
+        ({ group, lastCode }) => group === cluster.group(3) && lastCode.size === 5,
+      ),
+    );
+    await cluster.lead(1);
+    await Promise.all([cluster.crash(4), cluster.crash(5)]);
+    await cluster.settled();
+    await cluster.group(1)!.transferLeadership(3);
+    await until("node 2 to lead", () => cluster.group(2)?.isLeader);
+    await cluster.deploy(V1, [3]);
+    expect(await client.pay(1)).toBe(98);
   });
 
   test("restores every write from the leader after its changed constant has stopped the majority", async () => {

@@ -129,6 +129,7 @@ export class Progress {
   diverged(what: string, remedy: string, cause?: unknown): MethodError {
     const message =
       `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}. ` +
+      "If most replicas have stopped, restore a backup from the data directory of one that has not. " +
       "The last resort for a stopped replica is ignoreDivergence: true in defineService, which can lose acknowledged writes";
     return new MethodError(DIVERGED, message, { cause, mayHaveExecuted: true });
   }

@@ -1,13 +1,13 @@
 import { randomUUID } from "node:crypto";
 import type { GroupKind } from "@dt/cluster";
 import type { Logger, RaftGroup } from "@dt/raft";
-import type { ReplicatedService } from "../definition/service.ts";
+import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
 import { Replica } from "../replica/replica.ts";
 import { LiveReads } from "../shard/live-reads.ts";
 import { ShardContext } from "../shard/shard-context.ts";
 import { Shard } from "../shard/shard.ts";
-import { compareSqliteVersions } from "../shard/sqlite-versions.ts";
+import { compareMembers } from "../shard/compare-members.ts";
 import { Timers } from "../shard/timers.ts";
 import { type GatewayOptions, Gateways } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
@@ -58,8 +58,8 @@ export function serviceKind(
         SHARDS.set(group as RaftGroup<never>, served);
         addReplicaCommands(table, service, served, live, gateways);
         addInspectCommands(table, context, served, timers, node);
-        if (isSqlite) {
-          compareSqliteVersions(context, otherVersions);
+        if (isSqlite || isStrict(service)) {
+          compareMembers(context, otherVersions);
         }
         if (needsNotice) {
           needsNotice = false;

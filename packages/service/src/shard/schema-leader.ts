@@ -87,23 +87,25 @@ export class SchemaLeader {
 
   /**
    * Transfers leadership if a majority runs other code, and then rejects with DT_RAFT_NOT_LEADER. A strict replica stops when its
-   * result differs from the leader's, so a changed write on the leader would stop that majority.
+   * result differs from the leader's, so a changed write on the leader would stop that majority. A voter that is down counts with its
+   * last known code, because its crash has usually caused this election.
    */
   async followMajority(): Promise<void> {
-    const { group, replica } = this.#context;
+    const { group, replica, lastCode } = this.#context;
     if (!replica.needsMajorityCode) {
       return;
     }
-    const members = await group.memberCapabilities();
+    const members = await this.#context.askMembers();
     const { voters, witnesses = [] } = group.configuration;
     const others = voters.flatMap((id) => {
-      const code = witnesses.includes(id) ? null : (members.get(id) ?? null);
+      const code = witnesses.includes(id) ? null : (lastCode.get(id) ?? null);
       return code === null || isSameCode(code, replica.code) ? [] : { id, code };
     });
     for (const { id, code } of others) {
       const count = others.filter((other) => isSameCode(other.code, code)).length;
       // The previous leader is probably stopping.
-      if (2 * count > voters.length && id !== group.previousLeaderId && this.#mayTake(id, true)) {
+      const isAvailable = members.get(id) !== null && id !== group.previousLeaderId;
+      if (2 * count > voters.length && isAvailable && this.#mayTake(id, true)) {
         await this.#transfer(id);
       }
     }

@@ -26,6 +26,8 @@ export class ShardContext {
   readonly drawSeed: () => string;
   /** An entry that is proposed while a session call is handled would count as that call's. */
   readonly outsideCalls: <T>(work: () => T) => T = AsyncLocalStorage.snapshot();
+  /** The capabilities that each member announced in its last response to `askMembers`. */
+  readonly lastCode = new Map<number, readonly string[]>();
   readonly #timers = new Set<() => void>();
   #isClosed = false;
 
@@ -65,6 +67,17 @@ export class ShardContext {
       this.logger[isExpected ? "debug" : "error"]({ groupId: this.group.groupId, err }, message);
     };
     return new LeaderTasks(log, (ms, work) => this.after(ms, work));
+  }
+
+  /** Like `RaftGroup.memberCapabilities`, and updates `lastCode`. */
+  async askMembers(): Promise<Map<number, readonly string[] | null>> {
+    const members = await this.group.memberCapabilities();
+    for (const [nodeId, code] of members) {
+      if (code !== null) {
+        this.lastCode.set(nodeId, code);
+      }
+    }
+    return members;
   }
 
   /** Resolves when this node has confirmed that it leads, and has applied every committed entry. */

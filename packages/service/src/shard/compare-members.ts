@@ -1,23 +1,23 @@
 import { SQLITE_VERSION } from "../replica/capabilities.ts";
 import type { ShardContext } from "./shard-context.ts";
 
-const FIRST_MS = 500;
+const FIRST_MS = 125;
 /** A member that is down for longer makes the comparison itself when it starts. */
 const LAST_MS = 32_000;
 
 /**
- * After a start, warns if a member runs another version of SQLite, which may format or compute values differently. `reported` has
- * the versions that this process has already named.
+ * After a start, records the code of each member in `context.lastCode`. Warns if a member runs another version of SQLite, which may
+ * format or compute values differently. `reported` has the versions that this process has already named.
  */
-export function compareSqliteVersions(
+export function compareMembers(
   context: ShardContext,
   reported: Set<string>,
   ms: number = FIRST_MS,
 ): void {
-  const { group, logger } = context;
+  const { logger } = context;
   const own = process.versions["sqlite"];
   const compare = async (): Promise<void> => {
-    const members = [...(await group.memberCapabilities())];
+    const members = [...(await context.askMembers())];
     for (const [nodeId, capabilities] of members) {
       const version = capabilities
         ?.find((each) => each.startsWith(SQLITE_VERSION))
@@ -34,7 +34,7 @@ export function compareSqliteVersions(
     // A node that waits to be added knows no members yet.
     const isWaiting = members.length === 0;
     if (isWaiting || (ms < LAST_MS && members.some(([, capabilities]) => capabilities === null))) {
-      compareSqliteVersions(context, reported, Math.min(2 * ms, LAST_MS));
+      compareMembers(context, reported, Math.min(2 * ms, LAST_MS));
     }
   };
   context.after(ms, () => void compare());
