@@ -341,6 +341,20 @@ describe("a member that releases a partition", () => {
     expect(seen).toEqual(["charge"]);
   });
 
+  it.each(Object.keys(STYLES))(
+    "ends %s after an outside close() has left the group",
+    async (style) => {
+      await send("a");
+      const member = join({ from: "earliest", commitEveryMs: 0 });
+      const events: string[] = [];
+      const running = STYLES[style]!(member, async () => void events.push("handled"));
+      await until(() => member.positions()[0]?.offset === 1);
+      void member.close().then(() => events.push("left"));
+      await running;
+      expect(events).toEqual(["handled", "left"]);
+    },
+  );
+
   it.each(["suspended iterator", "hung handler"])("leaves despite a %s", async (cause) => {
     await send("charge");
     const { member } = joinClosable();

@@ -58,6 +58,8 @@ export interface RejectedPosition {
 interface Closing {
   /** Settles when the member has left the group. */
   readonly done: Promise<void>;
+  /** Resolves when `done` settles. Waiting for it does not hide a rejection that the caller of `close()` has not handled. */
+  readonly ended: Promise<void>;
   /** The error of the callback that has closed the consumer. */
   readonly cause: { readonly error: unknown } | null;
   /**
@@ -226,6 +228,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       await woken;
     }
     await this.#awaitOwnClose();
+    await this.#awaitOutsideClose();
     if (run.failure !== null) {
       throw run.failure.error;
     }
@@ -313,6 +316,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    *   delivered again.
    * - After a call from outside the loop, a busy body delays the leave by at most another
    *   `sessionTimeoutMs`. A loop over a generator or stream that wraps the member counts as outside.
+   * - After a call from outside, `run` and the loop wait up to 10 seconds for the member to leave. You can then close the client.
    * - If you advance an iterator manually, call its `return()` first.
    * - It rejects after the timeout if the member cannot commit or leave.
    */
@@ -339,14 +343,16 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   #startClosing(cause: Closing["cause"]): Closing {
-    return (this.#closing ??= { done: this.#close(cause), cause, state: "outside" });
+    if (this.#closing === null) {
+      const { promise: ended, resolve } = Promise.withResolvers<void>();
+      this.#closing = { done: this.#close(cause).finally(resolve), ended, cause, state: "outside" };
+    }
+    return this.#closing;
   }
 
   /** Only commits if the body of the loop continues to run, because the body may be waiting for the result. */
   async #closeEarly(closing: Closing): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, isInLoop(this) ? 0 : LOOP_WAIT_MS);
-    await Promise.race([closing.done, promise]).finally(() => clearTimeout(timer));
+    await waitAtMost(closing.done, isInLoop(this) ? 0 : LOOP_WAIT_MS);
     if (this.#member.leaving.aborted) {
       return closing.done;
     }
@@ -419,6 +425,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         this.#throwError();
       }
     }
+    await this.#awaitOutsideClose();
     this.#throwError();
   }
 
@@ -444,6 +451,13 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
           throw error;
         }
       });
+    }
+  }
+
+  /** The application may close its client after the loop. The wait is limited, because a callback may be waiting for the loop. */
+  async #awaitOutsideClose(): Promise<void> {
+    if (this.#closing?.state === "outside") {
+      await waitAtMost(this.#closing.ended, LOOP_WAIT_MS);
     }
   }
 
@@ -492,6 +506,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#wake?.();
     this.#wake = null;
   }
+}
+
+function waitAtMost(done: Promise<void>, ms: number): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const timer = setTimeout(resolve, ms);
+  return Promise.race([done, promise]).finally(() => clearTimeout(timer));
 }
 
 /** Messages that a loop processes one after the other. */
