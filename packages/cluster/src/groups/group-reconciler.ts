@@ -356,7 +356,7 @@ export class GroupReconciler {
     const { groupId, failure } = replica;
     if (!this.#isClosed && failure?.error.message !== error.message) {
       this.#parts.logger.error(
-        { groupId, error },
+        { groupId, error, detail: error.message },
         "failed to reconcile replica with the cluster metadata",
       );
     }
@@ -483,7 +483,10 @@ export class GroupReconciler {
         }
         const error = asError(cause);
         if (!this.#isClosed && error.message !== replica.changeProblem?.message) {
-          this.#parts.logger.warn({ groupId, error }, "group membership change failed");
+          this.#parts.logger.warn(
+            { groupId, error, detail: String(error) },
+            "group membership change failed",
+          );
         }
         replica.changeProblem = error;
         this.#later();

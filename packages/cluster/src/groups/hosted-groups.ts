@@ -226,7 +226,10 @@ export class HostedGroups {
     try {
       await opened.parts.onStopped?.(reason);
     } catch (error) {
-      this.#logger.error({ groupId, reason, error }, "onStopped of a group kind failed");
+      this.#logger.error(
+        { groupId, reason, error, detail: String(error) },
+        "onStopped of a group kind failed",
+      );
     }
   }
 

@@ -112,7 +112,10 @@ export async function startNode<S = undefined>(
     await (host ?? directory)
       .close()
       .catch((failure: unknown) =>
-        settings.logger.error({ error: failure }, "failed to close the node"),
+        settings.logger.error(
+          { error: failure, detail: String(failure) },
+          "failed to close the node",
+        ),
       );
     throw error;
   }
@@ -148,7 +151,8 @@ function resolve(options: NodeOptions<unknown>) {
     auditRetentionMs: options.auditRetentionMs ?? 0,
     compareEveryMs: options.compareEveryMs ?? COMPARE_EVERY_MS,
     onFailed:
-      options.onFailed ?? ((error: Error) => logger.error({ error }, "the config group failed")),
+      options.onFailed ??
+      ((error: Error) => logger.error({ error, detail: error.message }, "the config group failed")),
   };
 }
 

@@ -105,7 +105,10 @@ export async function startBroker(options: BrokerOptions): Promise<EmbeddedBroke
   } catch (error) {
     // The caller needs the reason for the failed start, even if closing fails too.
     await close().catch((failure: unknown) =>
-      settings.logger?.error({ error: failure }, "failed to close the broker"),
+      settings.logger?.error(
+        { error: failure, detail: String(failure) },
+        "failed to close the broker",
+      ),
     );
     throw error;
   }
