@@ -130,6 +130,7 @@ describe("the server archive", () => {
     sh(home, `tar -xzf "$RELEASE"/${SERVER}.tar.gz --strip-components=1`);
     expect(sh(home, "cat README.md")).toContain("(docs/install.md)");
     expect(sh(home, "cat docs/install.md")).toContain("# Install");
+    expect(sh(home, "head -qn 1 ARCHITECTURE.md examples/README.md")).toMatch(/^# .+\n# /u);
   });
 
   test("has the licenses of Node, of installed packages and of bundled ones", () => {
