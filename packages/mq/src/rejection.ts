@@ -75,7 +75,7 @@ const REJECTIONS = {
   ],
   /**
    * The partition has no record of the producer's earlier batches. The request may have been executed.
-   * Remedy: Create a new producer.
+   * Remedy: Send the message again if a duplicate is acceptable. The producer continues.
    */
   DT_MQ_PRODUCER_UNKNOWN: [
     Status.denied,

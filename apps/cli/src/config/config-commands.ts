@@ -453,7 +453,7 @@ function withRolling(command: Command): Command {
     .addOption(
       implying(
         "--healthy-for <time>",
-        "how long a wave must stay healthy (default: 30s)",
+        "how long a wave must stay healthy; confirming it can take 10s more (default: 30s)",
         parsePause,
       ),
     )

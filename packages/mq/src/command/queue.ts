@@ -18,7 +18,7 @@ export const MAX_RESULTS = 1000;
 const MAX_REQUEST_BYTES = 256 << 10;
 
 /**
- * The limits of a work queue. Null means no limit.
+ * The limits of a work queue. Null means no limit. `configure` takes any subset of them, including those marked as required.
  *
  * A failover resets no limit. The concurrency and the rate are divided evenly among the partitions, so a queue stays
  * below them while a partition has no jobs. Added partitions receive the limits and a pause. Each partition allows at
