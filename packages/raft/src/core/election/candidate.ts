@@ -28,11 +28,15 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
   if (s.nowMs < s.electionDeadlineMs + campaignDelayMs(s) || s.nowMs < s.postponedUntilMs) {
     return;
   }
-  if (!mayCampaign(s)) {
-    askAboutRemoval(s);
+  if (s.leaderId !== 0 && excuseStall(s, sinceLastTickMs)) {
     return;
   }
-  if (s.leaderId !== 0 && excuseStall(s, sinceLastTickMs)) {
+  if (!mayCampaign(s)) {
+    if (s.leaderId !== 0) {
+      // Like a candidate, it no longer reports the silent leader, or sends clients there.
+      becomeFollower(s, s.term, 0);
+    }
+    askAboutRemoval(s);
     return;
   }
   if (s.role === Role.candidate && !s.hasOwnVote) {
