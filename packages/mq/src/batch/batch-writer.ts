@@ -55,7 +55,7 @@ export class BatchWriter {
   }
 
   get hasDelayedJob(): boolean {
-    return latestDueMs(this.#out.buf, 0, this.#out.pos) > 0;
+    return latestDueMs(this.#out.buf, 0, this.#out.pos, Date.now()) > 0;
   }
 
   reset(): void {

@@ -140,7 +140,7 @@ function hashOf(id: Buffer): string {
 }
 
 /** The latest due time of the jobs in the uncompressed batch in buf[start, end); 0 if all of them are due. */
-export function latestDueMs(buf: Buffer, start: number, end: number): number {
+export function latestDueMs(buf: Buffer, start: number, end: number, nowMs: number): number {
   if (!buf.subarray(start, end).includes(DELIVER_AT)) {
     return 0;
   }
@@ -150,5 +150,5 @@ export function latestDueMs(buf: Buffer, start: number, end: number): number {
   while (cursor.next()) {
     dueMs = Math.max(dueMs, readDueMs(cursor));
   }
-  return dueMs > Date.now() ? dueMs : 0;
+  return dueMs > nowMs ? dueMs : 0;
 }

@@ -9,7 +9,7 @@ const NO_TIMESTAMP = -1;
  * timestamp, so some clients leave it unset or round it. A batch without a base timestamp gets the current time.
  * Returns false if it cannot correct the batch. Otherwise the caller must validate the batch again.
  */
-export function repairTimestamps(buf: Buffer, start: number, end: number): boolean {
+export function repairTimestamps(buf: Buffer, start: number, end: number, nowMs: number): boolean {
   const checksum = (): number => crc32c(buf, start + BatchField.attributes, end);
   if (
     end - start <= BATCH_HEADER_BYTES ||
@@ -18,7 +18,7 @@ export function repairTimestamps(buf: Buffer, start: number, end: number): boole
     return false;
   }
   const sentMs = Number(buf.readBigInt64BE(start + BatchField.baseTimestamp));
-  const baseMs = sentMs === NO_TIMESTAMP ? Date.now() : sentMs;
+  const baseMs = sentMs === NO_TIMESTAMP ? nowMs : sentMs;
   // `checkPacked` corrects a compressed batch once it has read the records.
   const maxMs = baseMs + (codecOf(buf, start) === 0 ? maxDelta(buf, start, end) : 0);
   if (!Number.isSafeInteger(baseMs) || !Number.isSafeInteger(maxMs)) {

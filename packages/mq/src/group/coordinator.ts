@@ -39,6 +39,7 @@ import {
 import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-permissions.ts";
 import { CONSUMER } from "./subscription.ts";
 import { isPattern, matcherOf } from "./topic-names.ts";
+import { timeOf } from "../group-time.ts";
 
 /** What a coordinator requires of its raft group. `RaftGroup` from @dt/raft implements it. */
 export interface CoordinatorGroup {
@@ -51,6 +52,8 @@ export interface CoordinatorGroup {
     proposal: Proposal<GroupOutcome>,
   ): void;
   read(waiter: ReadWaiter): void;
+  /** The time on which the members agree, in Unix milliseconds. Default: the local clock. */
+  timeMs?(): number;
   leader(): LeaderHint | null;
   /** Without it, requests that need a feature level are rejected. */
   status?(): { readonly level?: number };
@@ -442,7 +445,7 @@ export class Coordinator {
 
   #forget(group: string, { usedMs, forgetAfterMs: unusedMs }: ConsumerGroup, nowMs: number): void {
     const isDue = nowMs >= (this.#forgetMs.get(group) ?? 0);
-    if (isDue && Date.now() - usedMs > unusedMs) {
+    if (isDue && timeOf(this.#group) - usedMs > unusedMs) {
       this.#forgetMs.set(group, nowMs + FORGET_AGAIN_MS);
       const succeed = (): void => void (this.#find(group) ?? this.#forgetMs.delete(group));
       this.#propose({ kind: "forget", group, usedMs, unusedMs }, { succeed, fail: () => {} });

@@ -44,6 +44,8 @@ export interface PartitionGroup {
   entries(firstIndex: number, maxBytes: number): Promise<GroupEntries>;
   /** Without it, only the leader serves fetches. */
   freshness?(): { readonly ageMs: number };
+  /** The time on which the members agree, in Unix milliseconds. Default: the local clock. */
+  timeMs?(): number;
   leader(): LeaderHint | null;
   /** Includes the timestamp of the last log entry, and the feature level. A missing level counts as 0. */
   status(): { readonly lastStampMs: number; readonly level?: number };

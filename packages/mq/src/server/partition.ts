@@ -21,6 +21,7 @@ import { isRejectionCode, rejectRequest } from "../rejection.ts";
 import { retainedOffset } from "./retention.ts";
 import { PlaceholderQueue } from "./work/placeholder-queue.ts";
 import { WorkQueueHandler } from "./work/work-handler.ts";
+import { timeOf } from "../group-time.ts";
 
 /** The interval between retention and compaction checks. */
 const RETENTION_MS = 10_000;
@@ -88,6 +89,10 @@ export class Partition {
 
   get isStopped(): boolean {
     return this.#group.stopped !== null;
+  }
+
+  timeMs(): number {
+    return timeOf(this.#group);
   }
 
   /** See `onLeading` of a raft group. */
@@ -216,13 +221,13 @@ export class Partition {
   }
 
   /**
-   * The local clock only triggers the check. The decision uses log timestamps, which follow the
-   * clocks of a majority. A clock that was ahead must not keep messages until its time is reached.
+   * The current time only triggers the check. The decision uses log timestamps.
+   * A clock that was ahead must not keep messages until its time is reached.
    */
   #checkRetention(): void {
     this.#producer.checkBacklog();
     const { startOffset, nextOffset, stampMs } = this.state;
-    const nowMs = Date.now();
+    const nowMs = timeOf(this.#group);
     const isAhead = stampMs > nowMs && nextOffset > startOffset;
     if (
       isAhead ||

@@ -10,6 +10,7 @@ export interface ServedPartition {
   readonly waiters: Set<() => void>;
   readonly isLeading: boolean;
   readonly isFollowing: boolean;
+  timeMs(): number;
   whenLeading(then: () => void, fail: (error: RaftError) => void): void;
   confirm(mayAskLeader?: boolean): Promise<void>;
   mayRead(request: IncomingRequest): boolean;

@@ -51,6 +51,8 @@ export interface CoreConfig {
   readonly level?: number;
   /** Timestamp of the last entry; 0 = unknown. */
   readonly lastStampMs?: number;
+  /** @internal */
+  readonly clusterClock?: ClusterClock | undefined;
   /** The software version, which is recorded in LEVEL entries. */
   readonly version?: string;
   /** The recovered state of the log. */
@@ -433,4 +435,10 @@ function startOf({
     isAbort: false,
     witnesses,
   };
+}
+
+/** The time on which the nodes of a cluster agree. It also outvotes a wrong clock in a group with one or two replicas. */
+export interface ClusterClock {
+  /** That time minus this node's monotonic clock. While it is NaN, each group uses the clocks of its own members. */
+  readonly offsetMs: number;
 }

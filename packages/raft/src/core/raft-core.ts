@@ -12,7 +12,7 @@ import { compareClocks } from "./read/lease.ts";
 import { isReadable } from "./read/readable.ts";
 import { isRoundDue, roundDueMs, startRound } from "./read/rounds.ts";
 import { companions, hasAllOf, isAnswered, isQuiet } from "./quiescence.ts";
-import { nextTimestamp } from "./log/timestamp.ts";
+import { groupTimeMs, nextTimestamp } from "./log/timestamp.ts";
 import { STALLED_MS } from "./election/succession.ts";
 import { successors } from "./election/transfer.ts";
 import { step } from "./step.ts";
@@ -280,6 +280,11 @@ export class RaftCore {
   stampMs(nowMs: number, wallMs: number): number {
     this.#updateClocks(nowMs, wallMs);
     return nextTimestamp(this.#s);
+  }
+
+  /** See `RaftGroup.timeMs`. Changes no state. @internal */
+  timeMs(nowMs: number, wallMs: number): number {
+    return groupTimeMs(this.#s, nowMs, wallMs);
   }
 
   #updateClocks(nowMs: number, wallMs: number): void {

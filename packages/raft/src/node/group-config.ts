@@ -17,6 +17,7 @@ import type { Ticker } from "./scheduler/ticker.ts";
 import type { QuiescentGroups } from "./quiesce/quiescent-groups.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { RaftTransport } from "./transport.ts";
+import type { ClusterClock } from "../core/core-state.ts";
 
 export type { Member } from "../entry/config-payload.ts";
 
@@ -69,6 +70,8 @@ export interface BaseGroupConfig<R> extends GroupHooks {
 export interface GroupDeps {
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
+  /** @internal */
+  readonly clusterClock?: ClusterClock | undefined;
   readonly transport: RaftTransport;
   readonly logger: Logger;
   /** Collects the group's metrics. Default: none. */

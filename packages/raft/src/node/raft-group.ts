@@ -109,6 +109,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
         lastStampMs: end.timestampMs,
         version: softwareVersion(),
         seed: config.seed,
+        clusterClock: deps.clusterClock,
         firstLeader: config.firstLeader ?? 0,
         assumedLevel: config.assumedLevel,
       },
@@ -307,6 +308,25 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   /** The group's clock, which is virtual in a simulation. @internal */
   get clock(): Clock {
     return this.#deps.clock;
+  }
+
+  /**
+   * The time for delays and expiry, in Unix milliseconds. It is this node's wall clock, unless that is more than a minute from the
+   * median of the clocks. Unlike the timestamps of entries, it goes back when the clocks are corrected.
+   * @internal
+   */
+  timeMs(): number {
+    const { clock, clusterClock, transport } = this.#deps;
+    const wallMs = clock.wallMs();
+    if (transport.hasOneClock === true) {
+      return wallMs;
+    }
+    const timeMs = this.#parts.core.timeMs(clock.nowMs(), wallMs);
+    if (timeMs !== wallMs && Number.isNaN(clusterClock?.offsetMs ?? NaN)) {
+      // The other clocks may have been set too, and a quiescent group does not read them.
+      this.#ticks.quiescence.wake();
+    }
+    return timeMs;
   }
 
   /** On the leader: the timestamp that an entry would get now. @internal */

@@ -28,6 +28,12 @@ export interface TransportReceiver {
  * reported through `onUnreachable`, but is never altered. All calls and deliveries occur on one thread.
  */
 export interface RaftTransport {
+  /**
+   * All nodes that this one has met run in its process, as in an application's tests with fake timers. Their clock cannot differ
+   * from its own, so earlier readings of it must not outvote a change.
+   * @internal
+   */
+  readonly hasOneClock?: boolean;
   /** True if `send` copies a message's bytes before it returns, so that their memory can be reused. */
   readonly encodesAtOnce?: boolean;
   /**

@@ -103,6 +103,7 @@ export class RaftServer {
   readonly #config: RaftServerConfig;
   readonly #self: Self;
   readonly #clock: Clock;
+  readonly #clusterClock: RaftServerDeps["clusterClock"];
   readonly #logger: Logger;
   readonly #meter: RaftServerDeps["meter"];
   readonly #dispatcher: Dispatcher;
@@ -136,6 +137,7 @@ export class RaftServer {
     this.nodeId = config.nodeId;
     this.#config = config;
     this.#clock = deps.clock ?? new NodeClock();
+    this.#clusterClock = deps.clusterClock;
     this.#logger = deps.logger ?? SILENT_LOGGER;
     this.#meter = deps.meter;
     this.#errorLog = new ErrorLog(this.#logger);
@@ -155,6 +157,7 @@ export class RaftServer {
       nodeId,
       processId,
       isMember,
+      hasSystemClock: deps.clock === undefined,
       isFounding: members.length > 0,
       stores,
       address: { host, port },
@@ -307,6 +310,7 @@ export class RaftServer {
       {
         dispatcher: this.#dispatcher,
         clock: this.#clock,
+        clusterClock: this.#clusterClock,
         transport: this.transport,
         logger: this.#logger,
         meter: this.#meter,
@@ -475,7 +479,7 @@ export class RaftServer {
         status: group.status(),
         leader: group.leader(),
       }));
-    return toStatusReply(
+    const reply = toStatusReply(
       this.nodeId,
       this.#config.clusterId,
       this.#clock.nowMs() - this.#startedAtMs,
@@ -484,6 +488,8 @@ export class RaftServer {
       this.transport.rejections(),
       this.#config.zone,
     );
+    const address = addressText(this.#self.address);
+    return { ...reply, wallMs: this.#clock.wallMs(), address };
   }
 }
 

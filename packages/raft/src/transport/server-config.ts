@@ -15,6 +15,7 @@ import type { RaftGroup } from "../node/raft-group.ts";
 import type { StateMachine } from "../node/state-machine.ts";
 import type { IsMember } from "./handshake/membership-check.ts";
 import type { StoreRegistry } from "./handshake/store-registry.ts";
+import type { ClusterClock } from "../core/core-state.ts";
 
 /** The definition of a group for `RaftServer.addGroup`. */
 export interface ServedGroup<R> extends GroupHooks {
@@ -116,6 +117,8 @@ export interface RaftServerConfig {
 /** Optional dependencies of a `RaftServer`. By default it uses real time and logs nothing. */
 export interface RaftServerDeps {
   readonly clock?: Clock;
+  /** @internal */
+  readonly clusterClock?: ClusterClock;
   readonly logger?: Logger;
   /** Interceptors for the requests of all connections, such as `RpcMetrics`; see `dt/rpc`. Default: none. */
   readonly interceptors?: readonly Interceptor[];

@@ -83,7 +83,7 @@ export class Upgrader {
     if (context.nowMs() < this.#rehearseMs) {
       return this.#failure;
     }
-    const hasRun = effects.prepare(group.clock.wallMs(), upgrade.foreignKeys, (run) => {
+    const hasRun = effects.prepare(group.timeMs(), upgrade.foreignKeys, (run) => {
       const failure = failureOf(
         Buffer.from(run({ name: "a migration", upgrade }, context.drawSeed()).outcome.result),
       );

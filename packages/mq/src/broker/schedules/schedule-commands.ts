@@ -150,8 +150,8 @@ class ScheduleHandler {
       return "DT_MQ_SCHEDULE_LIMIT";
     }
     // The client has reported the details.
-    const timetable = await Timetable.parse(wanted.cron, wanted.timeZone).catch(() => null);
-    if (timetable === null) {
+    const timetable = await Timetable.parse(wanted.cron, wanted.timeZone, true).catch(() => null);
+    if (timetable === null || timetable.next(this.#node.configGroup.timeMs()) === Infinity) {
       return "DT_MQ_REQUEST_MALFORMED";
     }
     const hasLevel = (): boolean => this.#node.configGroup.status().level >= levelOf(wanted);
@@ -184,7 +184,7 @@ class ScheduleHandler {
             lastMs: null,
             ...before,
             ...wanted,
-            ...progressed(timetable, startAt(Date.now())),
+            ...progressed(timetable, startAt(this.#node.configGroup.timeMs())),
           };
     if (
       isDeepStrictEqual(entry, known?.entry) ||
@@ -219,7 +219,10 @@ class ScheduleHandler {
       if (entry.isPaused === isPaused) {
         return true;
       }
-      const progress = { ...entry.progress, afterMs: Math.max(entry.progress.afterMs, Date.now()) };
+      const progress = {
+        ...entry.progress,
+        afterMs: Math.max(entry.progress.afterMs, this.#node.configGroup.timeMs()),
+      };
       const change = isPaused
         ? {}
         : progressed(await Timetable.parse(entry.cron, entry.timeZone, true), progress);

@@ -66,12 +66,15 @@ export class Scheduler {
 
   lastError(entry: ScheduleEntry): string | null {
     const early = "the clock went back, and the next occurrences were already sent";
-    return this.#failures.get(entry)?.error ?? (isAhead(entry.progress, Date.now()) ? early : null);
+    return (
+      this.#failures.get(entry)?.error ??
+      (isAhead(entry.progress, this.#node.configGroup.timeMs()) ? early : null)
+    );
   }
 
   /** Starts the schedules that are due. Returns the time until the next check. */
   #check(term: LeaderTerm): number {
-    const nowMs = Date.now();
+    const nowMs = this.#node.configGroup.timeMs();
     const idle = this.#store.all().filter(({ entry }) => !this.#busy.has(entry.topic));
     const waits = idle.map((schedule) => this.#waitOf(schedule, nowMs));
     const due = idle.filter((_, at) => waits[at] === 0);
@@ -112,7 +115,7 @@ export class Scheduler {
     // A deposed leader must not send for a schedule that was paused or removed.
     await this.#store.confirm();
     const known = this.#store.find(topic, name);
-    const nowMs = Date.now();
+    const nowMs = this.#node.configGroup.timeMs();
     if (known?.isOrphan === true) {
       await this.#store.delete(known.entry);
     } else if (

@@ -33,6 +33,7 @@ import type { CompactedReader } from "./compacted-reader.ts";
 import { CompactionPass } from "./compaction-pass.ts";
 import { BYTES_PER_KEY } from "./key-map.ts";
 import { isCompactionDue } from "./schedule.ts";
+import { timeOf } from "../../group-time.ts";
 
 /** Below the default fetch size of Kafka clients. */
 const CHUNK_BYTES = 512 << 10;
@@ -125,7 +126,7 @@ export class Compactor {
         this.#state,
         { ...COMPACTION_DEFAULTS, ...this.#options() },
         this.#deferredStampMs,
-        Date.now(),
+        timeOf(this.#group),
         this.#isSpaceShort(),
       )
     ) {

@@ -28,6 +28,7 @@ const ZSTD_ID = 4;
 export async function checkPacked(
   batch: Buffer,
   needsKeys: boolean = false,
+  nowMs: number = Date.now(),
 ): Promise<RejectionCode | number> {
   if (codecOf(batch, 0) === ZSTD_ID && builtInDecompress(ZSTD_ID) === undefined) {
     // Node.js before 22.15 has no zstd. The producers and consumers of such a broker may still have it.
@@ -54,14 +55,19 @@ export async function checkPacked(
   if (needsKeys && lacksKey) {
     return "DT_MQ_KEY_REQUIRED";
   }
-  if (latestMs > Date.now() + MAX_AHEAD_MS) {
+  if (isTooFarAhead(latestMs, nowMs)) {
     return "DT_MQ_TIMESTAMP_AHEAD";
   }
   if (latestMs !== maxTimestamp(batch, 0)) {
     writeInt64(batch, BatchField.maxTimestamp, latestMs);
     batch.writeUInt32BE(crc32c(batch, BatchField.attributes, batch.length), BatchField.crc);
   }
-  return dueMs > Date.now() ? dueMs : 0;
+  return dueMs > nowMs ? dueMs : 0;
+}
+
+/** The local clock may also vouch for a timestamp, because a group of two follows the earlier clock, which may be the wrong one. */
+export function isTooFarAhead(timestampMs: number, nowMs: number): boolean {
+  return timestampMs > nowMs + MAX_AHEAD_MS && timestampMs > Date.now() + MAX_AHEAD_MS;
 }
 
 function* checkRecords(

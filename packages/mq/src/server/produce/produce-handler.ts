@@ -5,18 +5,18 @@ import { checkBatch } from "../../batch/check-batch.ts";
 import { latestDueMs } from "../../batch/job-headers.ts";
 import { BatchField, codecOf, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
 import { repairTimestamps } from "../../batch/repair-timestamps.ts";
-import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import { EntryKind } from "../../command/numbers.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import type { RejectionCode } from "../../rejection.ts";
 import type { Compactor } from "../compaction/compactor.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
-import { checkPacked } from "./check-packed.ts";
+import { checkPacked, isTooFarAhead } from "./check-packed.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import { isCompacted, type PartitionOptions } from "../partition-options.ts";
 import { isBacklogFull } from "../retention.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 import type { PlaceholderQueue } from "../work/placeholder-queue.ts";
+import { timeOf } from "../../group-time.ts";
 
 /** A batch that waits for its validation, for leadership, or for the batches before it. */
 interface QueuedBatch {
@@ -77,16 +77,17 @@ export class ProduceHandler {
 
   /** The body is a batch and becomes the payload of a log entry. It is copied before this returns. */
   produce(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
-    let rejection = this.#check(body, start, end);
-    if (rejection === "DT_MQ_BATCH_MALFORMED" && repairTimestamps(body, start, end)) {
-      rejection = this.#check(body, start, end);
+    const nowMs = timeOf(this.#group);
+    let rejection = this.#check(body, start, end, nowMs);
+    if (rejection === "DT_MQ_BATCH_MALFORMED" && repairTimestamps(body, start, end, nowMs)) {
+      rejection = this.#check(body, start, end, nowMs);
     }
     if (rejection !== null) {
       waiter.reject(rejection);
       return;
     }
     const isPacked = codecOf(body, start) !== 0;
-    const dueMs = this.#facts.hasHeaders ? latestDueMs(body, start, end) : 0;
+    const dueMs = this.#facts.hasHeaders ? latestDueMs(body, start, end, nowMs) : 0;
     // Sequence numbers and holds both depend on the current state.
     const isEarly =
       this.#term === 0 && (dueMs > 0 || readInt64(body, start + BatchField.producerId) >= 0);
@@ -108,7 +109,9 @@ export class ProduceHandler {
       try {
         // Only the leader decompresses, and it may lose its leadership meanwhile.
         await this.#whenLeading();
-        const dueMs = queued.dueMs ?? (await checkPacked(batch, isCompacted(this.#options())));
+        const dueMs =
+          queued.dueMs ??
+          (await checkPacked(batch, isCompacted(this.#options()), timeOf(this.#group)));
         if (typeof dueMs === "string") {
           waiter.reject(dueMs);
         } else {
@@ -201,7 +204,7 @@ export class ProduceHandler {
     return this.#isBacklogFull ? "DT_MQ_BACKLOG_FULL" : null;
   };
 
-  #check(body: Buffer, start: number, end: number): RejectionCode | null {
+  #check(body: Buffer, start: number, end: number, nowMs: number): RejectionCode | null {
     const options = this.#options();
     if (end - start > options.maxBatchBytes) {
       return "DT_MQ_BATCH_TOO_LARGE";
@@ -210,7 +213,7 @@ export class ProduceHandler {
     if (rejection === null && this.#facts.lacksKey && isCompacted(options)) {
       return "DT_MQ_KEY_REQUIRED";
     }
-    return rejection === null && maxTimestamp(body, start) > Date.now() + MAX_AHEAD_MS
+    return rejection === null && isTooFarAhead(maxTimestamp(body, start), nowMs)
       ? "DT_MQ_TIMESTAMP_AHEAD"
       : rejection;
   }

@@ -138,7 +138,7 @@ export class JobOutcomes {
 
   /** Notes are evicted only when the queue changes. */
   #keptFilter({ control }: WorkQueue): (finished: Finished) => boolean {
-    const oldestMs = Date.now() - (control?.settings.keepFinishedMs ?? -Infinity);
+    const oldestMs = this.#partition.timeMs() - (control?.settings.keepFinishedMs ?? -Infinity);
     const { startOffset } = this.#partition.state;
     return ([offset, { timeMs }]) => offset >= startOffset && timeMs >= oldestMs;
   }
@@ -208,7 +208,8 @@ export class JobOutcomes {
     return (offset) => {
       const note = control?.notes.result.all.get(offset);
       if (control !== null && note !== undefined) {
-        const isExpired = note.timeMs + resultRetentionOf(control.settings) < Date.now();
+        const isExpired =
+          note.timeMs + resultRetentionOf(control.settings) < this.#partition.timeMs();
         return { isFinished: true, result: isExpired ? null : note.text, progress: null };
       }
       const isUnfinished =

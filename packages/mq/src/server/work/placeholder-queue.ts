@@ -6,6 +6,7 @@ import { isReserved, PLACEHOLDER_QUEUE } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionOptions } from "../partition-options.ts";
 import { firstHeldOffset, holdMs } from "../retention.ts";
+import { timeOf } from "../../group-time.ts";
 
 /** A proposed change of the placeholder, with the version and the latest due time that it results in. */
 interface PendingChange {
@@ -37,7 +38,7 @@ export class PlaceholderQueue {
 
   /** Call it right before a batch with a job that is due at `dueMs` is proposed. If the hold fails, that batch fails too. */
   hold(dueMs: number): void {
-    const nowMs = Date.now();
+    const nowMs = timeOf(this.#group);
     const delayMs = Math.min(dueMs - nowMs, MAX_PAUSE_MS);
     const stored = this.#state.queues.all.get(PLACEHOLDER_QUEUE);
     const last = [...this.#pending].at(-1);

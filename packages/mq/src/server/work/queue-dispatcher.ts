@@ -176,7 +176,7 @@ export class QueueDispatcher {
   async #plan(hasTake: boolean): Promise<WorkPlan> {
     const order = this.#order;
     const endOffset = this.#state.nextOffset;
-    const nowMs = Date.now();
+    const nowMs = this.#partition.timeMs();
     for (;;) {
       const queue = this.#currentQueue();
       if (this.#level < HISTORY_LEVEL) {

@@ -128,7 +128,14 @@ export class QueueOperations {
     const { startOffset, marks } = this.#partition.state;
     const address = { groupId: this.#group.groupId, queue };
     const level = this.#group.status().level ?? 0;
-    return new WorkPlan(this.#stored(queue), startOffset, Date.now(), marks, address, level);
+    return new WorkPlan(
+      this.#stored(queue),
+      startOffset,
+      this.#partition.timeMs(),
+      marks,
+      address,
+      level,
+    );
   }
 
   #stored(name: string): WorkQueue | undefined {
@@ -248,7 +255,7 @@ export class QueueOperations {
     const unread = nextOffset - Math.max(queue.nextOffset, startOffset) - queue.canceled.size;
     const waiting = unread + (queue.control?.waiting.size ?? 0);
     const counts = { waiting, delayed: 0, running: 0, retrying: 0 };
-    const nowMs = Date.now();
+    const nowMs = this.#partition.timeMs();
     queue.open.forEach((job) => counts[stateOf(job, nowMs)]++);
     queue.ranges.forEach(({ count }) => (counts.delayed += count));
     return { settings: queue.control?.settings ?? DEFAULT_SETTINGS, counts };
@@ -265,7 +272,8 @@ export class QueueOperations {
       }),
     );
     const { settings, counts } = this.#status(name);
-    const moved = delayed?.correction(this.#partition.state.startOffset, Date.now()) ?? 0;
+    const moved =
+      delayed?.correction(this.#partition.state.startOffset, this.#partition.timeMs()) ?? 0;
     counts.delayed += moved;
     counts.waiting -= moved;
     return { settings, counts, details: { ...finished, isExact: isExact === true } };

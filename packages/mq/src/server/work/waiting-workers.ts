@@ -73,7 +73,7 @@ export class WaitingWorkers {
       }
       return;
     }
-    const dateMs = Date.now();
+    const dateMs = this.#partition.timeMs();
     let leftMs = Infinity;
     for (const worker of this.#waiting) {
       const workMs = this.#dispatcher.msUntilWork(worker.request.connection, dateMs);

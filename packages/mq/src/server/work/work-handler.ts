@@ -113,7 +113,7 @@ export class WorkQueueHandler {
     const ready = (): void =>
       request.reply(
         encodeJson,
-        isDetailed ? describeQueues(state, Date.now()) : state.queueSummaries(),
+        isDetailed ? describeQueues(state, this.#partition.timeMs()) : state.queueSummaries(),
       );
     this.#group.read({ ready, fail: (error) => failRequest(request, error) });
   }

@@ -28,6 +28,8 @@ export interface MemberLinksConfig {
   readonly address: { readonly host: string; readonly port: number };
   /** This node is an initial member of its cluster; see history-check.ts. */
   readonly isFounding?: boolean | undefined;
+  /** This node uses the system's clock, not a given one. */
+  readonly hasSystemClock?: boolean | undefined;
   /** The known data directory of each member. */
   readonly stores?: StoreRegistry | undefined;
   /** Options for connections to other members; see `@dt/rpc`. */
@@ -60,6 +62,9 @@ export interface LinkEvents {
   onGroupMissing(peer: NodeId, groupId: number): void;
 }
 
+/** The process ids of the running nodes that read this process's system clock. */
+const ON_THIS_CLOCK = new Set<string>();
+
 const NO_LEVEL: NeededLevel = { groupId: 0, level: 0 };
 
 /** Maximum number of links to nodes that belong to no group. The oldest is dropped first. */
@@ -75,6 +80,8 @@ const TRY_MS = 1000;
 export class MemberLinks {
   /** Totals over all connections, including closed ones. */
   readonly counters: Counters = new Counters();
+  /** See `RaftTransport.hasOneClock`. */
+  hasOneClock: boolean;
   readonly #config: MemberLinksConfig;
   readonly #logger: Logger;
   readonly #events: LinkEvents;
@@ -102,6 +109,10 @@ export class MemberLinks {
     this.#logger = logger;
     this.#rejections = new MemberRejections(logger);
     this.#events = events;
+    this.hasOneClock = config.hasSystemClock === true;
+    if (this.hasOneClock) {
+      ON_THIS_CLOCK.add(config.processId);
+    }
   }
 
   /** Returns the link to a node, or null. */
@@ -250,6 +261,7 @@ export class MemberLinks {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    ON_THIS_CLOCK.delete(this.#config.processId);
     for (const link of this.#links.slice()) {
       this.#drop(link);
     }
@@ -344,6 +356,7 @@ export class MemberLinks {
       link.features = featuresOf(connection.peer.capabilities);
       link.maxFrameBytes = connection.peer.limits.maxFrameBytes;
       link.level = levelOf(connection.peer.capabilities);
+      this.hasOneClock &&= ON_THIS_CLOCK.has(connection.peer.processId);
       this.#noteRejections(peer, connection);
     };
     this.#rejections.watch(peer, client);

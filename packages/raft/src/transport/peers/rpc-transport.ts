@@ -39,6 +39,7 @@ import {
   MEMBER_ADDRESS_COMMAND,
   MESSAGE_KINDS,
   messageCommand,
+  STATUS_COMMAND,
 } from "../wire/commands.ts";
 import { rejectLevel } from "../handshake/level-check.ts";
 import type { MemberRejection } from "./member-rejections.ts";
@@ -47,11 +48,14 @@ import { MEMBER_ROLE } from "../handshake/membership-check.ts";
 import { decodeMessageBody, encodeMessageBody, encodeWithTail } from "../wire/message-codec.ts";
 import { incarnationOf } from "../wire/message-tail.ts";
 import { Feature } from "../handshake/peer-features.ts";
-import { decodeLeaderHint } from "../wire/status-codec.ts";
+import { decodeLeaderHint, decodeStatusReply, encodeGroupIds } from "../wire/status-codec.ts";
 import { FRAME_OVERHEAD_BYTES } from "../server-check.ts";
 import { randomInt } from "node:crypto";
 import type { Clock } from "@dt/fiber";
 import { QuiescentGroups } from "../../node/quiesce/quiescent-groups.ts";
+
+/** No group has this id. An empty set would request the status of all groups. */
+const NO_GROUPS: ReadonlySet<number> = new Set([0]);
 
 /**
  * The commands of a group whose log is under repair. It serves other members, and rejects every other request with a status and a
@@ -310,6 +314,35 @@ export class RpcTransport implements RaftTransport {
     const isMember = this.#isMember(request);
     this.counters.foreign += isMember ? 0 : 1;
     return isMember ? request.connection.peer.nodeId : 0;
+  }
+
+  /** @internal */
+  get hasOneClock(): boolean {
+    return this.#links.hasOneClock;
+  }
+
+  /**
+   * Reads a member's wall clock over the connection for heartbeats. Resolves with NaN for a version that does not report it, and
+   * with null if the member does not respond.
+   * @internal
+   */
+  async readClock(peer: NodeId, timeoutMs: number): Promise<number | null> {
+    try {
+      const client = this.#links.to(peer)?.urgent;
+      await client?.connect();
+      const reply = await client?.call(
+        STATUS_COMMAND,
+        0,
+        timeoutMs,
+        encodeGroupIds,
+        NO_GROUPS,
+        decodeStatusReply,
+      );
+      return reply === undefined ? null : (reply.wallMs ?? NaN);
+    } catch (err) {
+      this.#logger.debug({ peer, err }, "failed to read a member's clock");
+      return null;
+    }
   }
 
   fetch(groupId: number, peer: NodeId, request: EntryRequest): Promise<EntryResponse> {
