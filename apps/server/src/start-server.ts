@@ -68,7 +68,7 @@ export async function startServer(
   const endpoints = new Endpoints();
   let node: RunningNode<Broker & { readonly stores: LocalStores }> | null = null;
   const close = async (): Promise<void> => {
-    http?.monitor.stopping();
+    http?.monitor.enter("stopping");
     await endpoints.close();
     try {
       await node?.close();
@@ -120,6 +120,7 @@ export async function startServer(
       endpoints.reload();
       watch.check(Date.now());
     };
+    http?.monitor.enter("serving");
     files?.start(reloadEveryMs, reloadSecurity);
     return {
       port,

@@ -182,6 +182,8 @@ it("exports the metrics and labels that docs/reference/metrics.md lists", () => 
     'dt_http_requests_total{route="/metrics",status="200"} 0',
     'dt_http_rejections_total{code="DT_HTTP_BUSY"} 0',
     'dt_config_instances{namespace="web",status="current"} 0',
+    // The CLI's health.test.ts checks this.
+    'dt_config_rollout_failed{namespace="web"} 1',
   ];
   const withDigest = texts.map((text) => `${text}${absent.join("\n")}\n`);
   const shown = Array.from(readSeries(withDigest), ([name, { help, labels }]) => {

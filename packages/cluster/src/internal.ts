@@ -9,7 +9,7 @@ export { formatAddress, parseAddress } from "./address.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
 export { problemsOf } from "./admin/cluster-status.ts";
 export { sparesOf, sparesWith as toleranceOf } from "./admin/fault-tolerance.ts";
-export { askNodes, connectWithin, type NodeResponse } from "./admin/node-reports.ts";
+export { askNodes, connectWithin, NO_GROUP, type NodeResponse } from "./admin/node-reports.ts";
 export { BACKUP_COMMANDS } from "./backup/backup-service.ts";
 export type { BackupWriter, SavedCluster } from "./backup/backup-writer.ts";
 export { formatMembers } from "./backup/history.ts";
@@ -50,6 +50,10 @@ export {
 } from "./gen/groups.ts";
 export type { RightsBook } from "./gen/rights.ts";
 export { GroupRecords } from "./groups/group-records.ts";
+export { recordBackup } from "./health/last-backup.ts";
+export { adviceOnMoves, describeMove } from "./health/moved-nodes.ts";
+export type { NodeHealth } from "./health/node-health.ts";
+export { failedRolloutsOf, warningsOf } from "./health/warnings.ts";
 export { ADMIN_TIMEOUT_MS } from "./metadata/group-admin.ts";
 export {
   PARTITION_KIND,

@@ -31,7 +31,7 @@ export {
   type Wave,
 } from "./settings/settings-loader.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
-export { changedValuesIn, valueAt } from "./store/query/values-in.ts";
+export { changedValuesIn, updatedMsOf, valueAt } from "./store/query/values-in.ts";
 export { Slice, sortInSlices } from "./store/work.ts";
 export { encodeTxns } from "./command/txn/txn-request.ts";
 export { observeWrites, type ObservedWrite, type OnOutcome } from "./server/observed-writes.ts";

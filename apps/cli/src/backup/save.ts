@@ -1,12 +1,12 @@
 import { resolve } from "node:path";
-import type { SavedBackup } from "@dt/cluster";
+import type { BackupOptions, SavedBackup } from "@dt/cluster";
 import {
   isTransient,
+  recordBackup,
   saveRunning,
   saveStopped,
   UNREADABLE_GROUP,
   writeBackup,
-  type BackupWriter,
   type SavedCluster,
   type WantedGroups,
 } from "@dt/cluster/internal";
@@ -40,9 +40,15 @@ export async function saveCommand(
   const path = resolve(terminal.cwd, file);
   const all = { ...options, ...backupOptions(terminal, file) };
   try {
-    const saved = await writeBackup(path, all, (writer) => writeGroups(context, writer, all));
+    const saved = await save(context, path, all);
     await printOutput(context, options, saved, () => describe(saved));
     await print(terminal.stderr, describeMissing(saved));
+    if (saved.notRecorded !== undefined) {
+      await print(
+        terminal.stderr,
+        `dt: the backup is valid, but the cluster's metrics may not show it: ${saved.notRecorded}\n`,
+      );
+    }
     if (saved.leftOut.some(({ reason }) => reason === UNREADABLE_GROUP)) {
       context.exitCode = CliExit.failed;
     }
@@ -60,19 +66,28 @@ export async function saveCommand(
   }
 }
 
-function writeGroups(
+async function save(
   context: CliContext,
-  writer: BackupWriter,
-  options: SaveOptions,
-): Promise<SavedCluster> {
-  const { terminal } = context;
+  path: string,
+  options: SaveOptions & BackupOptions,
+): Promise<SavedBackup> {
   if (options.data.length > 0) {
-    const paths = options.data.map((name) => findDataDirectory(terminal.cwd, name));
-    return saveStopped(writer, paths, options);
+    const paths = options.data.map((name) => findDataDirectory(context.terminal.cwd, name));
+    return writeBackup(path, options, (writer) => saveStopped(writer, paths, options));
   }
-  return withCluster(context, options, true, (client, { addresses }, time) =>
-    saveRunning(writer, { client, addresses, time }, options),
-  );
+  // The client stays open until the file is complete. A second one could not read a password from a pipe.
+  let recorded: ReturnType<typeof recordBackup> | undefined;
+  const written: Promise<SavedBackup> = writeBackup(path, options, (writer) => {
+    const copied = Promise.withResolvers<SavedCluster>();
+    recorded = withCluster(context, options, true, async (client, { addresses }, time) => {
+      copied.resolve(await saveRunning(writer, { client, addresses, time }, options));
+      await written;
+      return recordBackup(client);
+    });
+    recorded.catch(copied.reject);
+    return copied.promise;
+  });
+  return { ...(await written), ...(await recorded) };
 }
 
 function describe({ cluster, index, bytes: size, node, groups }: SavedBackup): string {

@@ -1,5 +1,11 @@
 import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
-import { errorCode, formatAddress, within } from "@dt/cluster/internal";
+import {
+  adviceOnMoves,
+  describeMove,
+  errorCode,
+  formatAddress,
+  within,
+} from "@dt/cluster/internal";
 import type { RaftClient, RoleName, StatusReply } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 
@@ -21,6 +27,8 @@ export type NodeView =
       readonly stoppedCode: string;
       /** Members that this node is not connected to because one side rejects the other. */
       readonly refusals: StatusReply["refusals"];
+      /** Present if the node has no leader, and does not run at its stored address. */
+      readonly move?: string;
     }
   | { readonly address: string; readonly isReachable: false; readonly reason: string };
 
@@ -76,6 +84,12 @@ export async function findUnlistedLeader(
   return isListed ? null : { host: member.host, port: member.port };
 }
 
+/** Returns null unless changed addresses may be why there is no leader. */
+export function adviceOnAddresses({ nodes, leader }: ClusterView): string | null {
+  const moves = nodes.flatMap((node) => (node.isReachable ? (node.move ?? []) : []));
+  return leader === null ? adviceOnMoves(moves) : null;
+}
+
 async function viewNode(
   client: RaftClient,
   address: HostPort,
@@ -102,6 +116,7 @@ function describeNode(address: string, reply: StatusReply): NodeView {
     return { address, isReachable: false, reason: "it does not serve the configuration tree" };
   }
   const { term, leaderId, commitIndex, appliedIndex, lastIndex, durableIndex, stoppedCode } = group;
+  const move = describeMove(reply);
   return {
     address,
     isReachable: true,
@@ -116,5 +131,6 @@ function describeNode(address: string, reply: StatusReply): NodeView {
     durableIndex,
     stoppedCode,
     refusals: reply.refusals,
+    ...(move !== null && { move }),
   };
 }

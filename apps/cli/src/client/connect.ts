@@ -8,6 +8,7 @@ import type { CliContext } from "../cli-context.ts";
 import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
 import { adviceOn, isCallError } from "../failure.ts";
 import { CallFailure } from "./call-failure.ts";
+import { adviceOnAddresses } from "./cluster-view.ts";
 import { ConnectionProbe } from "./connection-probe.ts";
 import { RenewedSecurity } from "./renewed-security.ts";
 import { withSecurityOptions, type SecurityFlags } from "./security-options.ts";
@@ -127,6 +128,7 @@ export async function withClient<T>(
       const viewMs = Math.min(VIEW_TIMEOUT_MS, Math.max(MIN_VIEW_MS, time.leftMs()));
       const view = await probe.view(viewMs);
       const isLeaderless = error.code === "DT_RAFT_NO_LEADER" && view.nodes.some(isReachable);
+      context.advice ??= adviceOnAddresses(view);
       context.advice ??= isLeaderless ? ADVICE_WITHOUT_LEADER : null;
       context.advice ??= view.nodes.some(isReachable) ? null : await explain();
       throw new CallFailure(error, view, endpoints.from, isRead);

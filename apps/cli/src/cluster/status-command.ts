@@ -3,8 +3,11 @@ import {
   describeUnderReplication,
   askNodes,
   describeDifference,
+  failedRolloutsOf,
   formatAddress,
+  NO_GROUP,
   problemsOf,
+  warningsOf,
   type NodeReport,
 } from "@dt/cluster/internal";
 import { errorCodeOf } from "@dt/codec/internal";
@@ -17,6 +20,7 @@ import { print } from "../terminal.ts";
 import { adminCommand, nameGroups, type AdminCommandOptions } from "./admin.ts";
 import { formatWeakParts, weakPartsOf, type ClusterLayout } from "./weak-parts.ts";
 import {
+  adviceOnAddresses,
   findUnlistedLeader,
   viewCluster,
   type ClusterView,
@@ -25,8 +29,6 @@ import {
 import { withClient } from "../client/connect.ts";
 
 const STATUS_TIMEOUT_MS = 2000;
-/** A report from this group id on lists no groups. */
-const NO_GROUP = 0xffff_ffff;
 
 export function registerStatusCommand(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "status")
@@ -66,6 +68,9 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   );
   const underReplicated = underReplicatedIn(reports);
   const weakParts = layout === null ? [] : weakPartsOf(layout);
+  const all = layout?.reports ?? reports;
+  const warnings = warningsOf(all, layout?.down ?? []);
+  const failedRollouts = failedRolloutsOf(all);
   const { stdout, stderr } = context.terminal;
   const isJson = options.output === "json";
   const text = isJson
@@ -74,6 +79,8 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
         drained,
         differences,
         ...(problems.length > 0 && { problems }),
+        ...(warnings.length > 0 && { warnings }),
+        ...(failedRollouts.length > 0 && { failedRollouts }),
         underReplicated,
         weakParts,
       })
@@ -82,6 +89,9 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   if (drained.length > 0 && !isJson) {
     const nodes = drained.map((nodeId) => `node ${nodeId}`).join(", ");
     await print(stdout, `drained (leads no group until it restarts): ${nodes}\n`);
+  }
+  for (const warning of isJson ? [] : [...warnings, ...failedRollouts.map(describeFailedRollout)]) {
+    await print(stdout, `${warning}\n`);
   }
   for (const difference of isJson ? [] : differences) {
     await print(stdout, `${describeDifference(difference)}\n`);
@@ -98,8 +108,13 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   if (view.leader === null) {
     const reachable = view.nodes.filter((node) => node.isReachable).length;
     await print(stderr, `dt: no leader; ${reachable} of ${view.nodes.length} nodes respond\n`);
+    context.advice ??= adviceOnAddresses(view);
     context.exitCode = CliExit.unavailable;
   }
+}
+
+function describeFailedRollout(namespace: string): string {
+  return `the last rollout of ${namespace} failed and was rolled back: see dt config history ${namespace}`;
 }
 
 /** Skips nodes that do not provide a report, or deny it to this user. */
@@ -113,8 +128,15 @@ async function readReports(
     const address = addresses[at];
     return node.isReachable && address !== undefined ? [{ nodeId: node.nodeId, ...address }] : [];
   });
-  const responses = await askNodes(client, reachable, timeoutMs);
+  const responses = await askNodes(client, reachable, timeoutMs, 0, true);
   return responses.flatMap(({ report }) => report ?? []);
+}
+
+interface Layout extends ClusterLayout {
+  /** Includes the members that are not among the endpoints. */
+  readonly reports: readonly NodeReport[];
+  /** The members that the table already shows as unreachable. */
+  readonly down: readonly number[];
 }
 
 /** Returns null if no node provides it to this user. The rest of the status is still useful then. */
@@ -124,7 +146,7 @@ async function readLayout(
   { nodes }: ClusterView,
   reports: readonly NodeReport[],
   timeoutMs: number,
-): Promise<ClusterLayout | null> {
+): Promise<Layout | null> {
   const [newest] = reports.toSorted((a, b) => b.revision - a.revision);
   const address =
     addresses[nodes.findIndex((node) => node.isReachable && node.nodeId === newest?.nodeId)];
@@ -140,11 +162,14 @@ async function readLayout(
     const { members = [], voters = [] } = config?.configuration ?? {};
     const asked = new Set(nodes.map((node) => node.address));
     const others = members.filter((member) => !asked.has(formatAddress(member)));
-    const responses = await askNodes(client, others, timeoutMs / 2, NO_GROUP);
+    const responses = await askNodes(client, others, timeoutMs / 2, NO_GROUP, true);
     const all = [...reports, ...responses.flatMap(({ report }) => report ?? [])];
     const portsOf = (id: number): string[] | null =>
       all.find(({ nodeId }) => nodeId === id)?.ports?.names ?? null;
+    const silent = new Set(nodes.flatMap((node) => (node.isReachable ? [] : node.address)));
     return {
+      reports: all,
+      down: members.flatMap((member) => (silent.has(formatAddress(member)) ? member.nodeId : [])),
       nodes: new Map(members.map(({ nodeId }) => [nodeId, portsOf(nodeId)])),
       voters,
       groups,

@@ -91,6 +91,10 @@ export interface Overview {
   /** Groups that need attention, worst first. */
   readonly needy: readonly GroupRow[];
   readonly domains: readonly Domain[];
+  /** Problems between the nodes that respond, such as a broken link or a wrong clock. */
+  readonly warnings: readonly string[];
+  /** The namespaces whose last rollout has failed. Only administrators get them. */
+  readonly failedRollouts: readonly string[];
 }
 
 /** A zone or a machine. */

@@ -70,6 +70,9 @@ export function assessHealth(overview: Overview): HealthSummary {
     const names = critical.slice(0, MOST_NAMED).map(({ kind, name }) => `${kind} ${name}`);
     warnings.push(`The failure of ${names.join(" or ")} would make groups unavailable.`);
   }
+  warnings.push(
+    ...overview.warnings.map((each) => `${each.charAt(0).toUpperCase()}${each.slice(1)}.`),
+  );
   return {
     level: level === "good" && warnings.length > 0 ? "warning" : level,
     text: [text, ...warnings].join(" "),
@@ -82,7 +85,14 @@ export function failureText({ stopped }: Domain, groupCount: number): string {
     : `${groupsText("Group", stopped, groupCount)} would be unavailable`;
 }
 
-function assessFailures({ nodes, groupCount, stopped, fragile }: Overview): HealthSummary {
+function assessFailures({
+  nodeId: ownId,
+  nodes,
+  groupCount,
+  stopped,
+  fragile,
+  warnings,
+}: Overview): HealthSummary {
   const silent = nodes.filter(({ reason }) => reason !== "").map(({ nodeId }) => nodeId);
   const missing =
     silent.length === 0
@@ -91,7 +101,13 @@ function assessFailures({ nodes, groupCount, stopped, fragile }: Overview): Heal
   if (stopped.count > 0) {
     const cause = silent.length > 0 ? "too few voters" : "no leader yet";
     const text = `${groupsText("Group", stopped, groupCount)} cannot accept writes: ${cause}.`;
-    return { level: "bad", text: `${missing}. ${text}` };
+    const voters = nodes.filter(({ role }) => role === "voter");
+    const up = voters.filter(({ reason }) => reason === "").length;
+    const quorum =
+      2 * up > voters.length
+        ? ""
+        : `No quorum: node ${ownId} reaches ${up} of ${voters.length} voters. `;
+    return { level: "bad", text: `${quorum}${missing}. ${text}` };
   }
   if (fragile.count === groupCount && nodes.length === 1) {
     return { level: "good", text: "The only node is up. The cluster cannot tolerate its failure." };
@@ -99,6 +115,10 @@ function assessFailures({ nodes, groupCount, stopped, fragile }: Overview): Heal
   if (fragile.count > 0) {
     const text = `${groupsText("Group", fragile, groupCount)} cannot tolerate another failure.`;
     return { level: silent.length > 0 ? "bad" : "warning", text: `${missing}. ${text}` };
+  }
+  if (warnings.length > 0) {
+    // A node that is up may be of no use to the others.
+    return { level: "warning", text: `${missing}.` };
   }
   return {
     level: silent.length > 0 ? "warning" : "good",

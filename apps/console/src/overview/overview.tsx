@@ -53,6 +53,7 @@ export function Overview() {
         {level === "good" ? <CircleCheck /> : <TriangleAlert />}
         {text}
       </p>
+      {cluster.failedRollouts.length === 0 ? null : <FailedRollouts {...cluster} />}
       <Notice error={error} />
       <Figures cluster={cluster} load={load} />
       {load === null ? null : (
@@ -65,6 +66,24 @@ export function Overview() {
       {cluster.domains.length === 0 ? null : <Domains {...cluster} />}
       <Groups overview={cluster} />
     </>
+  );
+}
+
+function FailedRollouts({ failedRollouts }: OverviewResponse) {
+  return (
+    <p class="banner health warning">
+      <TriangleAlert />
+      <span>
+        The last rollout failed and was rolled back in{" "}
+        {failedRollouts.map((namespace, at) => (
+          <span key={namespace}>
+            {at === 0 ? "" : ", "}
+            <a href={`#/config/${encodeURIComponent(namespace)}`}>{namespace}</a>
+          </span>
+        ))}
+        .
+      </span>
+    </p>
   );
 }
 

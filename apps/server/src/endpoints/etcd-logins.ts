@@ -32,10 +32,11 @@ export class EtcdLogins implements EtcdAccess {
     client: (caller?: EtcdCaller) => RaftClient,
     group: EtcdGroup,
     stores?: LocalStores,
+    timeMs?: () => number,
   ) {
     this.onChange = access.guard.onChange;
     this.#access = access;
-    this.#tokens = new LoginTokens(client, (user) => access.secretOf(user), stores);
+    this.#tokens = new LoginTokens(client, (user) => access.secretOf(user), stores, timeMs);
     this.roles = new ClusterRoles(access, client, () => group.find());
     this.#groupId = () => group.groupId;
   }

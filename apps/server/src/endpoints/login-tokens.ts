@@ -25,6 +25,8 @@ export class LoginTokens {
   readonly #client: () => RaftClient;
   readonly #secretOf: (user: string) => ScramSecret | null;
   readonly #stores: LocalStores | undefined;
+  /** The cluster's time, because one node issues a token and another one checks it. */
+  readonly #timeMs: () => number;
   /** The extended expiry of tokens, earliest first. */
   readonly #renewed = new Map<string, number>();
   #key: Promise<Buffer> | null = null;
@@ -33,7 +35,9 @@ export class LoginTokens {
     client: () => RaftClient,
     secretOf: (user: string) => ScramSecret | null,
     stores?: LocalStores,
+    timeMs: () => number = () => Date.now(),
   ) {
+    this.#timeMs = timeMs;
     this.#stores = stores;
     this.#client = client;
     this.#secretOf = secretOf;
@@ -42,7 +46,7 @@ export class LoginTokens {
   /** Returns null if the user no longer exists. */
   async make(user: string): Promise<string | null> {
     const secret = this.#secretOf(user);
-    const body = `${Buffer.from(user).toString("base64url")}.${Date.now() + GOOD_FOR_MS}`;
+    const body = `${Buffer.from(user).toString("base64url")}.${this.#timeMs() + GOOD_FOR_MS}`;
     return secret === null ? null : `${body}.${sign(await this.#findKey(), secret, body)}`;
   }
 
@@ -56,7 +60,7 @@ export class LoginTokens {
     } = TOKEN.exec(token)?.groups ?? {};
     const name = Buffer.from(written, "base64url").toString();
     const secret = this.#secretOf(name);
-    const leftMs = (this.#renewed.get(token) ?? Number(endMs)) - Date.now();
+    const leftMs = (this.#renewed.get(token) ?? Number(endMs)) - this.#timeMs();
     if (secret === null || !(isInUse || leftMs > 0)) {
       return null;
     }
@@ -73,12 +77,12 @@ export class LoginTokens {
     const renewed = this.#renewed;
     renewed.delete(token);
     for (const [oldest, endMs] of renewed) {
-      if (endMs > Date.now() && renewed.size < MAX_RENEWED) {
+      if (endMs > this.#timeMs() && renewed.size < MAX_RENEWED) {
         break;
       }
       renewed.delete(oldest);
     }
-    renewed.set(token, Date.now() + GOOD_FOR_MS);
+    renewed.set(token, this.#timeMs() + GOOD_FOR_MS);
   }
 
   async #findKey(): Promise<Buffer> {

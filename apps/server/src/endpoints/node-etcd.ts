@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { SecureContextOptions } from "node:tls";
 import { messageOf } from "@dt/codec/internal";
-import type { HostPort } from "@dt/cluster";
+import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
 import {
@@ -48,7 +48,8 @@ export class NodeEtcd implements EtcdHost {
     this.nodeId = node.raft.nodeId;
     this.#group = new EtcdGroup(node.client, node.stores);
     this.#status = new StoreStatus(node.raft, node.client);
-    this.access = new EtcdLogins(node.access, node.client, this.#group, node.stores);
+    const timeMs = (): number => node.raft.group(CONFIG_GROUP_ID)?.timeMs() ?? Date.now();
+    this.access = new EtcdLogins(node.access, node.client, this.#group, node.stores, timeMs);
     const guard = new HostGuard(namesOf(node.config), (name) => isCertified(node.access.tls, name));
     const { tls } = node.access;
     const failures = new RepeatLog((facts, message) => node.logger.error(facts, message), {

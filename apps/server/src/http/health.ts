@@ -26,10 +26,10 @@ export function describeChecks(
  * Checks whether this node can serve the config group, as leader or follower: it knows the leader, and has
  * applied nearly all entries that it knows to be committed. `group` is null during log recovery.
  */
-export function readiness(group: ServingGroup | null, isStopping: boolean): Check[] {
+export function readiness(group: ServingGroup | null, phase: Phase): Check[] {
   const status = group?.status() ?? null;
   return [
-    { name: "running", problem: isStopping ? "the node is stopping" : null },
+    { name: "running", problem: phase === "serving" ? null : `the node is ${phase}` },
     { name: "group", problem: groupProblem(status) },
     {
       name: "leader",
@@ -38,6 +38,9 @@ export function readiness(group: ServingGroup | null, isStopping: boolean): Chec
     { name: "applied", problem: lagProblem(status, group?.options.catchUpEntries ?? 0) },
   ];
 }
+
+/** A node is `serving` once all its ports are open. */
+export type Phase = "starting" | "serving" | "stopping";
 
 export type ServingGroup = Pick<RaftGroup<never>, "status" | "options">;
 

@@ -15,7 +15,7 @@ import type { LoadCopies } from "./console/load/load-copies.ts";
 import { MessageCount, type LoadHistory } from "./console/load/load-history.ts";
 import { OffsetHistory } from "./console/queue/offset-history.ts";
 import type { Login } from "./console/session-login.ts";
-import { describeChecks, readiness, type Check } from "./health.ts";
+import { describeChecks, readiness, type Check, type Phase } from "./health.ts";
 import { HttpError } from "./http-error.ts";
 import { nodeViewHandler, partitionsOf } from "./node-view.ts";
 import type { HttpResponse } from "./response.ts";
@@ -33,7 +33,7 @@ export class Monitor {
   /** The group that determines readiness. */
   readonly #groupId: number;
   #sources: MetricSources | null = null;
-  #isStopping = false;
+  #phase: Phase = "starting";
   /** The scrapes that start in the next event loop turn, by content type. All requests of a turn share one. */
   readonly #scrapes = new Map<string, Promise<Buffer>>();
 
@@ -94,9 +94,9 @@ export class Monitor {
     addService(raft.rpc.commands, MonitorDefinition, handlers, { commands: MONITOR_COMMANDS });
   }
 
-  /** Marks the node as not ready. It keeps responding until `close`. */
-  stopping(): void {
-    this.#isStopping = true;
+  /** The node is ready only while it is serving. It keeps responding until `close`. */
+  enter(phase: Phase): void {
+    this.#phase = phase;
   }
 
   close(): void {
@@ -109,7 +109,7 @@ export class Monitor {
   #readiness(): Check[] {
     const groups = this.#sources?.raft.groups() ?? [];
     const group = groups.find(({ groupId }) => groupId === this.#groupId) ?? null;
-    return readiness(group, this.#isStopping);
+    return readiness(group, this.#phase);
   }
 
   async #serveMetrics({ request }: Query): Promise<HttpResponse> {

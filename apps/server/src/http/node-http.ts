@@ -1,10 +1,9 @@
 import { hostname } from "node:os";
-import { CONFIG_GROUP_ID, type StartingNode } from "@dt/cluster";
+import { CONFIG_GROUP_ID, type OpenNode, type StartingNode } from "@dt/cluster";
 import type { FreshAcl, NodeClient } from "@dt/cluster/internal";
 import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
 import type { Family } from "../metrics/family.ts";
-import type { MetricSources } from "../metrics/node-metrics.ts";
 import { isCertified } from "../security/certified-name.ts";
 import type { Security } from "../security/security.ts";
 import type { LocalStores } from "../stores/local-stores.ts";
@@ -47,7 +46,7 @@ export class NodeHttp {
   #releaseMetrics: () => Family[] = () => [];
   readonly #admission: Admission;
   /** Empty until the config group is open. */
-  #cluster: Pick<MetricSources, "underReplicated" | "failureDomains"> | null = null;
+  #cluster: OpenNode | null = null;
 
   constructor(http: HttpConfig, config: ServerConfig, security: Security, logger: Logger) {
     this.#http = http;
@@ -91,6 +90,7 @@ export class NodeHttp {
       check,
       underReplicated: () => this.#cluster?.underReplicated() ?? [],
       failureDomains: () => this.#cluster?.failureDomains() ?? [],
+      health: () => this.#cluster?.health ?? null,
       others: () => [
         ...(this.#port?.metrics ?? []),
         ...(this.#releases?.metrics ?? []),
@@ -106,7 +106,7 @@ export class NodeHttp {
   /** Starts serving the tree, once the ACL is loaded. */
   open(
     acl: FreshAcl,
-    cluster: Pick<MetricSources, "underReplicated" | "failureDomains">,
+    cluster: OpenNode,
     stores: LocalStores,
     releaseMetrics: () => Family[],
   ): void {
@@ -137,7 +137,13 @@ export class NodeHttp {
     return [
       ["/", { GET: toConsole }],
       ["/console/session", this.#sessions.route],
-      ...clusterRoutes({ clusterId, nodeId }, client, this.#admission, this.monitor),
+      ...clusterRoutes(
+        { clusterId, nodeId },
+        client,
+        this.#admission,
+        this.monitor,
+        () => this.#cluster?.health ?? null,
+      ),
       ["/console/config/", new ConfigRoutes(this.#admission, client).route],
       ["/console/browse", browseRoute(client, this.#admission, () => this.#stores)],
       ["/console/audit", auditRoute(client, this.#admission)],

@@ -85,7 +85,7 @@ export function partitionsOf(
         replicas.push({ groupId, startOffset, nextOffset, bytes });
       }
       if (worked.has(groupId) && group.leader()?.nodeId === nodeId) {
-        const queues = describeQueues(stateMachine, Date.now());
+        const queues = describeQueues(stateMachine, group.timeMs());
         workQueues.push(...queues.map((queue) => ({ ...queue, groupId })));
         // A description visits every open job.
         await pace(queues.reduce((jobs, { open }) => jobs + open, 0));

@@ -160,6 +160,22 @@ export const METRICS = {
       "group",
     ),
     define(
+      "dt_cluster_peer_reachable",
+      "gauge",
+      "1 if another node of the cluster responds to this one.",
+      "peer",
+    ),
+    define(
+      "dt_cluster_clock_offset_seconds",
+      "gauge",
+      "How far this node's clock is ahead of the median of the nodes' clocks. Negative if it is behind.",
+    ),
+    define(
+      "dt_cluster_last_backup_timestamp_seconds",
+      "gauge",
+      "When the last backup of the running cluster was completed, in Unix time. 0 if there is none.",
+    ),
+    define(
       "dt_cluster_groups_at_risk",
       "gauge",
       "Groups whose placement does not survive the loss of a zone or machine.",
@@ -326,6 +342,12 @@ export const METRICS = {
       "dt_config_rollouts",
       "gauge",
       "On the leader of the config group: rolling releases in progress.",
+    ),
+    define(
+      "dt_config_rollout_failed",
+      "gauge",
+      "On the leader of the config group: 1 from the failure of a rolling release until the namespace's next release, rollback or promotion.",
+      "namespace",
     ),
   ],
   Process: [

@@ -1,5 +1,10 @@
 import type { FailureDomain } from "@dt/cluster";
-import { DiskSpace, type UnderReplicatedGroup, type ReplicaCheck } from "@dt/cluster/internal";
+import {
+  DiskSpace,
+  type NodeHealth,
+  type UnderReplicatedGroup,
+  type ReplicaCheck,
+} from "@dt/cluster/internal";
 import type { RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { RpcMetrics } from "@dt/rpc";
@@ -66,6 +71,8 @@ export interface MetricSources {
   readonly check: Pick<ReplicaCheck, "differences">;
   readonly underReplicated: () => readonly UnderReplicatedGroup[];
   readonly failureDomains: () => readonly FailureDomain[];
+  /** Null until the config group is open. */
+  readonly health: () => NodeHealth | null;
   /** The metrics of the HTTP port and of releases. */
   readonly others?: () => readonly Family[];
 }
@@ -96,6 +103,7 @@ export class NodeMetrics {
         "dt_log_tail_bytes",
         groups.reduce((sum, group) => sum + group.tailBytes, 0),
       ),
+      ...healthMetrics(sources.health()),
       ...replicaMetrics(underReplicated()),
       metric(
         "dt_cluster_groups_at_risk",
@@ -116,6 +124,24 @@ export class NodeMetrics {
   close(): void {
     this.#loop.close();
   }
+}
+
+function healthMetrics(health: NodeHealth | null): Family[] {
+  if (health === null) {
+    return [];
+  }
+  const { peers, aheadMs } = health.members;
+  return [
+    metric(
+      "dt_cluster_peer_reachable",
+      peers.map(({ nodeId, isReachable }) => ({
+        labels: { peer: nodeId },
+        value: Number(isReachable),
+      })),
+    ),
+    metric("dt_cluster_clock_offset_seconds", aheadMs / 1000),
+    metric("dt_cluster_last_backup_timestamp_seconds", health.lastBackupMs / 1000),
+  ];
 }
 
 function replicaMetrics(groups: readonly UnderReplicatedGroup[]): Family[] {

@@ -18,7 +18,7 @@ export class QueueMetrics {
     const partitions = this.#partitions(groups);
     const of = (value: (state: PartitionState) => number): Value[] =>
       partitions.map(({ labels, state }) => ({ labels, value: value(state) }));
-    const nowMs = Date.now();
+    const nowMs = groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.timeMs() ?? 0;
     const queues = partitions.flatMap(({ labels, state }) =>
       describeQueues(state, nowMs).map((queue) => ({
         labels: { ...labels, queue: queue.queue },

@@ -51,6 +51,12 @@ export class RolloutController {
     return [
       metric("dt_config_instances", namespaces.length === 0 ? [] : this.#instances),
       metric("dt_config_rollouts", namespaces.filter(({ isRolling }) => isRolling).length),
+      metric(
+        "dt_config_rollout_failed",
+        namespaces
+          .filter(({ hasFailed }) => hasFailed)
+          .map(({ namespace }) => ({ labels: { namespace }, value: 1 })),
+      ),
     ];
   }
 

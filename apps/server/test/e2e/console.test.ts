@@ -112,7 +112,7 @@ test("without a majority, the overview names the unreachable nodes, values are m
   await second.kill("SIGKILL");
   await open("/", here);
   const summary = page.locator(".banner");
-  const gone = `Nodes ${second.nodeId}, ${third.nodeId} are unreachable. Group 1 cannot accept writes: too few voters.`;
+  const gone = `No quorum: node ${here?.nodeId} reaches 1 of 3 voters. Nodes ${second.nodeId}, ${third.nodeId} are unreachable. Group 1 cannot accept writes: too few voters.`;
   await summary.getByText(gone).waitFor();
   await page.getByText("Requests and messages per second").waitFor();
   const stale = page.getByText("There is no quorum, so these values may be out of date");

@@ -32,6 +32,7 @@ import {
 import { planTakeOver, takeOver, type TakeOverPlan } from "./forced-takeover.ts";
 import { followedIn } from "./group-health.ts";
 import { askNodes, nodeService } from "./node-reports.ts";
+import { adviceOnMoves, describeMove } from "../health/moved-nodes.ts";
 
 /** A step of a long-running administrative operation, as passed to `onStep`. */
 export type AdminStep = DepartureStep | ({ readonly kind: "place" } & Placement);
@@ -118,7 +119,7 @@ export class ClusterAdmin {
       }
       const [metadata, responses] = await Promise.all([
         this.#list(true).catch(() => NOTHING_LISTED),
-        askNodes(this.#raft, first.configuration?.members ?? [], RESPONSE_MS),
+        askNodes(this.#raft, first.nodes, RESPONSE_MS),
       ]);
       return buildClusterStatus(first, metadata, responses);
     }
@@ -390,15 +391,33 @@ export class ClusterAdmin {
   }
 
   /** The config group as seen by the node with the newest membership. Null if no node responds. */
-  async #askConfigGroup(): Promise<ConfigGroupStatus | null> {
+  async #askConfigGroup(): Promise<
+    (ConfigGroupStatus & { readonly nodes: readonly Member[] }) | null
+  > {
+    const endpoints = this.#raft.endpoints();
     const replies = await Promise.allSettled(
-      this.#raft.endpoints().map((endpoint) => this.#raft.status(endpoint, RESPONSE_MS)),
+      endpoints.map((endpoint) => this.#raft.status(endpoint, RESPONSE_MS)),
     );
     const known = replies
       .flatMap((reply) => (reply.status === "fulfilled" ? reply.value.groups : []))
       .filter(({ groupId }) => groupId === CONFIG_GROUP_ID);
     const [newest] = known.toSorted((a, b) => b.configurationIndex - a.configurationIndex);
-    return newest === undefined ? null : { ...newest, leaderId: followedIn(known) };
+    if (newest === undefined) {
+      return null;
+    }
+    const moved = replies.flatMap((reply, at) => {
+      const text = reply.status === "fulfilled" ? describeMove(reply.value) : null;
+      return reply.status === "rejected" || text === null
+        ? []
+        : { nodeId: reply.value.nodeId, text, address: endpoints[at] };
+    });
+    // A node that has moved is asked where it has responded, so that it does not count as down.
+    const nodes = (newest.configuration?.members ?? []).map((member) => ({
+      ...member,
+      ...moved.find(({ nodeId }) => nodeId === member.nodeId)?.address,
+    }));
+    const advice = adviceOnMoves(moved.map(({ text }) => text));
+    return { ...newest, leaderId: followedIn(known), nodes, advice };
   }
 
   async #list(stale: boolean = false): Promise<Listed> {

@@ -98,6 +98,8 @@ export interface ConfigGroupStatus {
   readonly term: number;
   readonly lastIndex: number;
   readonly leaderlessMs: number;
+  /** A cause of an outage that the reports do not show. */
+  readonly advice?: string | null;
   readonly progress: readonly { readonly nodeId: number; readonly matchIndex: number }[];
 }
 
@@ -143,6 +145,7 @@ function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]):
   const reported = { term, lag: Math.max(0, ...lags), aloneMs: 0, leaderlessMs, witnessFault: "" };
   const row = { groupId: CONFIG_GROUP_ID, voters: members, hasWitness: false, leaderId };
   const running = nodes.map(({ nodeId }) => ({ ...reported, nodeId }));
+  const health = healthOf({ ...row, recordSpare: 0, running, abandoned: abandonedIn(responses) });
   return {
     ...row,
     kind: "config",
@@ -152,7 +155,7 @@ function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]):
     wantedReplicas: members.length,
     lacksRecord: false,
     nodes,
-    outlook: healthOf({ ...row, recordSpare: 0, running, abandoned: abandonedIn(responses) }),
+    outlook: { ...health, advice: [first.advice, health.advice].filter(Boolean).join("; ") },
     problems: [],
   };
 }

@@ -158,7 +158,7 @@ function nodes(ids: readonly number[]): string {
 }
 
 /** Formats a duration, such as `40 s`, `3 min`, `5 h` or `2 days`. */
-function span(ms: number): string {
+export function span(ms: number): string {
   const seconds = Math.round(ms / 1000);
   if (seconds < 120) {
     return `${seconds} s`;

@@ -6,6 +6,9 @@ import { errorCode } from "../error-code.ts";
 import { GroupsDefinition, type NodeReport } from "../gen/groups.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 
+/** A report from this group id on lists no groups. */
+export const NO_GROUP: number = 0xffff_ffff;
+
 /** The report of a node about its groups, or why there is none. */
 export interface NodeResponse {
   readonly nodeId: number;
@@ -46,13 +49,14 @@ export function askNodes(
   nodes: readonly Member[],
   timeoutMs: number,
   firstGroupId: number = 0,
+  withHealth: boolean = false,
 ): Promise<NodeResponse[]> {
   return Promise.all(
     nodes.map(async (node) => {
       const { nodeId } = node;
       try {
         const service = await nodeService(raft, node, timeoutMs);
-        return { nodeId, report: await service.report({ firstGroupId }), reason: "" };
+        return { nodeId, report: await service.report({ firstGroupId, withHealth }), reason: "" };
       } catch (error) {
         return { nodeId, report: null, reason: errorCode(error) };
       }

@@ -192,7 +192,7 @@ export class AuditTrail {
     }
     const keys = Array.from(valuesIn(stateMachine.directory, AUDIT), ({ key }) => key);
     const [, to = ""] = [
-      auditKey(Date.now() - retentionMs),
+      auditKey(group.timeMs() - retentionMs),
       keys.at(-MAX_RECORDS) ?? "",
     ].toSorted();
     if (keys[0] !== undefined && keys[0] < to) {
@@ -215,7 +215,7 @@ export class AuditTrail {
       ...events.slice(0, MAX_EVENTS),
       ...(extra === undefined ? [] : [{ ...extra, detail: `and ${rest.length} more targets` }]),
     ];
-    const timeMs = Date.now();
+    const timeMs = group.timeMs();
     const prefix = `${auditKey(timeMs)}-${group.status().term}`;
     return new Map(
       kept.map(({ action, target, detail }) => {

@@ -6,6 +6,7 @@ import { nodeFileSystem } from "@dt/raft-log-file";
 import type { ClientOptions } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
 import { argumentError, fileError, ServerError } from "../errors.ts";
+import { recordBackup } from "../health/last-backup.ts";
 import { requireQueue } from "../recovery/offline-kinds.ts";
 import { TimeLimit } from "../time-limit.ts";
 import { BackupWriter, type SavedCluster, type SavedGroupSummary } from "./backup-writer.ts";
@@ -42,10 +43,12 @@ export interface SavedBackup extends Omissions {
   readonly index: number;
   readonly bytes: number;
   readonly groups: readonly SavedGroupSummary[];
+  /** Why a running cluster may not have recorded the time of this backup for its metrics. The backup is valid anyway. */
+  readonly notRecorded?: string;
 }
 
 /**
- * Saves all groups of a running or stopped cluster to a new file, and changes nothing else. Leaves no file
+ * Saves all groups of a running or stopped cluster to a new file. A running cluster records the time. Leaves no file
  * on failure. Rejects with DT_SERVER_BACKUP_INCOMPLETE if the state of a group cannot be saved; `without`
  * excludes such a group. Also rejects with DT_SERVER_BACKUP_FILE, DT_SERVER_ARGUMENT, DT_LOG_IN_USE,
  * DT_MQ_TOPIC_UNKNOWN and the errors of calls.
@@ -62,26 +65,27 @@ export async function saveBackup(file: string, options: SaveOptions): Promise<Sa
   if ((endpoints.length === 0) === (dataDirs.length === 0)) {
     throw argumentError("pass either `endpoints` or `dataDirs`");
   }
-  const save = async (writer: BackupWriter): Promise<SavedCluster> => {
-    if (dataDirs.length > 0) {
-      return saveStopped(writer, dataDirs, options);
-    }
-    const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, timeoutMs);
-    await using client = new RaftClient({
-      endpoints,
-      rpc: { reconnectMaxMs: RECONNECT_MAX_MS, ...rpc, connectTimeoutMs },
-      timeoutMs,
+  const write = (save: (writer: BackupWriter) => Promise<SavedCluster>): Promise<SavedBackup> =>
+    writeBackup(file, options, async (writer) => {
+      const saved = await save(writer);
+      if (saved.failed.length > 0) {
+        throw new ServerError({ code: "DT_SERVER_BACKUP_INCOMPLETE", groups: saved.failed });
+      }
+      return saved;
     });
-    const cluster = { client, addresses: endpoints, time: new TimeLimit(timeoutMs) };
-    return await saveRunning(writer, cluster, options);
-  };
-  return await writeBackup(file, options, async (writer) => {
-    const saved = await save(writer);
-    if (saved.failed.length > 0) {
-      throw new ServerError({ code: "DT_SERVER_BACKUP_INCOMPLETE", groups: saved.failed });
-    }
-    return saved;
+  if (dataDirs.length > 0) {
+    return write((writer) => saveStopped(writer, dataDirs, options));
+  }
+  const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, timeoutMs);
+  await using client = new RaftClient({
+    endpoints,
+    rpc: { reconnectMaxMs: RECONNECT_MAX_MS, ...rpc, connectTimeoutMs },
+    timeoutMs,
   });
+  const saved = await write((writer) =>
+    saveRunning(writer, { client, addresses: endpoints, time: new TimeLimit(timeoutMs) }, options),
+  );
+  return { ...saved, ...(await recordBackup(client)) };
 }
 
 /** Atomically creates a file with the groups that `save` writes. */

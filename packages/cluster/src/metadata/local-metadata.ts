@@ -1,6 +1,7 @@
 import { valuesIn, type KvStateMachine } from "@dt/kv";
 import { changedValuesIn } from "@dt/kv/internal";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
+import type { Listed } from "../admin/cluster-status.ts";
 import { domainsOf, type FailureDomain } from "../admin/fault-tolerance.ts";
 import { ServerError } from "../errors.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
@@ -93,10 +94,25 @@ export class LocalMetadata implements MetadataSource {
       : members.filter(({ nodeId }) => entry.members.includes(nodeId));
   }
 
+  /** Does not look for lost witness records. */
+  listed(): Listed {
+    const groups = Array.from(this.entries(), ([groupId, { entry, revision }]) => ({
+      groupId,
+      entry,
+      revision,
+    }));
+    this.#wanted ??= wantedReplicasIn(this.#stateMachine.directory, groups);
+    return {
+      groups,
+      wantedReplicas: this.#wanted,
+      withoutWitness: new Set(),
+      topology: this.topology(),
+    };
+  }
+
   /** All under-replicated groups of the cluster. `votersOf` is empty for a group that does not run on this node. */
   underReplicated(votersOf: (groupId: number) => readonly number[]): UnderReplicatedGroup[] {
-    const groups = Array.from(this.entries(), ([groupId, { entry }]) => ({ groupId, entry }));
-    const wanted = (this.#wanted ??= wantedReplicasIn(this.#stateMachine.directory, groups));
+    const { groups, wantedReplicas: wanted } = this.listed();
     const nodes = new Set(this.#group.configuration.members.map(({ nodeId }) => nodeId));
     return groups
       .flatMap(({ groupId, entry }) => {

@@ -23,6 +23,7 @@ import type { GroupKind, KindSource } from "../groups/group-kinds.ts";
 import type { NodeLabels } from "../zones/labels.ts";
 import type { LeaderTasks } from "./leader-tasks.ts";
 import type { NodeClient, NodeCredentials } from "./node-client.ts";
+import type { NodeHealth } from "../health/node-health.ts";
 
 /** The TLS settings, authentication and privileged identities of a node. */
 export interface ClusterSecurity extends AdminPolicy {
@@ -116,6 +117,8 @@ export interface OpenNode extends StartingNode {
   readonly configState: KvStateMachine;
   /** Runs tasks while this node leads the config group. @internal */
   readonly leaderTasks: LeaderTasks;
+  /** The health of the cluster as this node sees it. @internal */
+  readonly health: NodeHealth;
   /** Returns all under-replicated groups of the cluster. */
   readonly underReplicated: () => UnderReplicatedGroup[];
   /** Returns the nodes on which the cluster metadata places a group. */

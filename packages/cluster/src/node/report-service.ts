@@ -13,6 +13,7 @@ import {
 } from "../gen/groups.ts";
 import type { GroupKinds } from "../groups/group-kinds.ts";
 import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
+import type { NodeHealth } from "../health/node-health.ts";
 import type { Announcer } from "../zones/announcer.ts";
 import type { NodeLabels } from "../zones/labels.ts";
 import { addAbandoned } from "./abandoned-nodes.ts";
@@ -26,6 +27,7 @@ interface ReportSources {
   readonly reconciler: GroupReconciler;
   readonly kinds: GroupKinds;
   readonly drain: Drain;
+  readonly health: NodeHealth;
   readonly check: Pick<ReplicaCheck, "differences">;
   readonly space: Pick<DiskGuard, "isLow">;
   readonly underReplicated: () => NodeReport["underReplicated"];
@@ -47,6 +49,7 @@ export function addReportService(
     reconciler,
     kinds,
     drain,
+    health,
     check,
     space,
     underReplicated,
@@ -72,12 +75,12 @@ export function addReportService(
     ...(abandoned.length > 0 && { abandoned: { nodeIds: abandoned } }),
   });
   const service = {
-    report: async ({ firstGroupId = 0, caller, aclIndex }: ReportRequest) => {
+    report: async ({ firstGroupId = 0, caller, aclIndex, withHealth }: ReportRequest) => {
       if (caller !== undefined) {
         await announcer.store(caller);
       }
       return aclIndex === undefined
-        ? report(firstGroupId)
+        ? { ...report(firstGroupId), ...(withHealth === true && { health: health.report() }) }
         : { ...report(firstGroupId), isAclUnchanged: await isAclUnchanged(aclIndex) };
     },
     drain: async ({ ends }: DrainRequest) => {

@@ -36,6 +36,8 @@ import { GroupKinds } from "../groups/group-kinds.ts";
 import { GroupReconciler } from "../groups/group-reconciler.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import { HostedGroups } from "../groups/hosted-groups.ts";
+import { MemberWatch } from "../health/member-watch.ts";
+import { NodeHealth } from "../health/node-health.ts";
 import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -162,6 +164,7 @@ class NodeHost {
   readonly #settings: Settings;
   readonly #deps: NodeDeps;
   readonly #space: DiskGuard;
+  readonly #members = new MemberWatch();
   #reconciler: GroupReconciler | null = null;
   #hosted: HostedGroups | null = null;
   #metadata: LocalMetadata | null = null;
@@ -191,7 +194,7 @@ class NodeHost {
         rpcClient: { maxFrameBytes, ...security.clientOptions },
         isMember: security.isMember,
       },
-      { logger: loggerFor("raft"), ...deps.raft },
+      { logger: loggerFor("raft"), clusterClock: this.#members, ...deps.raft },
     );
     const client = new NodeClient(
       () => {
@@ -262,6 +265,7 @@ class NodeHost {
       onMemberChange: ({ connection }, next) =>
         this.#audit?.follow(connection.peer, memberEvent(next)) ?? ignore,
     });
+    await this.#members.start(raft, group);
     const commands = raft.commands(CONFIG_GROUP_ID);
     const auditLogger = node.loggerFor("audit");
     const retentionMs = this.#settings.auditRetentionMs;
@@ -323,7 +327,15 @@ class NodeHost {
       logger,
     });
     this.#announcer = announcer;
+    const health = new NodeHealth({
+      group,
+      stateMachine,
+      metadata: source,
+      members: this.#members,
+      client,
+    });
     addReportService(commands, {
+      health,
       nodeId,
       labels,
       announcer,
@@ -347,6 +359,7 @@ class NodeHost {
       configGroup: group,
       configState: stateMachine,
       leaderTasks,
+      health,
       underReplicated,
       locate,
       labelsOf: (id) => labelsOf(id === nodeId ? labels : source.topology().nodes.get(id)),
@@ -381,6 +394,7 @@ class NodeHost {
     const { raft, directory, client, check } = this.node;
     this.#reconciler?.stop();
     this.#announcer?.close();
+    this.#members.close();
     check.close();
     await this.#space.close();
     // Other nodes take over leadership first, so that no client waits for an election.

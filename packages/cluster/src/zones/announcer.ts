@@ -1,15 +1,13 @@
 import { ByteWriter } from "@dt/codec";
 import { DIRECTORY_KINDS, encodePut, EntryKind } from "@dt/kv";
 import { asServiceError, type Logger, type RaftGroup } from "@dt/raft";
-import { nodeService } from "../admin/node-reports.ts";
+import { NO_GROUP, nodeService } from "../admin/node-reports.ts";
 import type { AnnouncedNode } from "../gen/groups.ts";
 import type { NodeClient } from "../node/node-client.ts";
 import { encodeNodeEntry, nodeKey, type NodeEntry, type Topology } from "./labels.ts";
 
 const CHECK_MS = 500;
 const RESPONSE_MS = 2000;
-/** A report that starts at this id is empty. */
-const LAST_GROUP_ID = 0xffff_ffff;
 
 interface AnnouncerParts {
   readonly configGroup: RaftGroup;
@@ -41,7 +39,7 @@ export class Announcer {
     }
     try {
       const service = await nodeService(client.raft, leader, RESPONSE_MS);
-      await service.report({ firstGroupId: LAST_GROUP_ID, caller });
+      await service.report({ firstGroupId: NO_GROUP, caller });
     } catch (error) {
       logger.debug({ error }, "failed to store the node's labels");
     }

@@ -5,11 +5,14 @@ import { RELEASES_ROOT } from "./records/release-keys.ts";
 
 const RECORDS = /\/(?:history|instances|releases)$/u;
 const RUNNING = '"state":"running"';
+const FAILED = '"state":"failed"';
 
 /** A namespace with a release, as a replica has it. */
 export interface LocalNamespace {
   readonly namespace: string;
   readonly isRolling: boolean;
+  /** The last change is the rollback of a failed rollout. */
+  readonly hasFailed: boolean;
   readonly hasInstances: boolean;
 }
 
@@ -25,9 +28,11 @@ export function* localNamespaces(tree: Tree): Generator<LocalNamespace, void> {
     const current = namespace === "" ? null : tree.find(toByteKey(`${root}/current`));
     if (current instanceof ValueNode) {
       const instances = tree.find(toByteKey(`${root}/instances`));
+      const change = current.copyValue();
       yield {
         namespace,
-        isRolling: current.copyValue().includes(RUNNING),
+        isRolling: change.includes(RUNNING),
+        hasFailed: change.includes(FAILED),
         hasInstances:
           instances instanceof DirectoryNode && tree.walk(instances, null).next() !== null,
       };

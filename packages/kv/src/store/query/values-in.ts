@@ -71,3 +71,9 @@ function toLocalValue(node: ValueNode): LocalValue {
   const { key, modRevision } = node;
   return { key: keyText(key), modRevision, copyValue: () => node.copyValue() };
 }
+
+/** The timestamp of the last write to a value of a local tree; 0 if there is no such value. */
+export function updatedMsOf(tree: Tree, key: string): number {
+  const node = tree.find(toByteKey(key));
+  return node instanceof ValueNode ? node.updatedMs : 0;
+}

@@ -7,7 +7,16 @@ import {
   type ClusterStatus,
   type Risk,
 } from "@dt/cluster";
-import { sparesOf, type NodeClient } from "@dt/cluster/internal";
+import {
+  askNodes,
+  failedRolloutsOf,
+  NO_GROUP,
+  sparesOf,
+  warningsOf,
+  within,
+  type NodeClient,
+  type NodeHealth,
+} from "@dt/cluster/internal";
 import type {
   Cluster,
   Domain,
@@ -79,6 +88,7 @@ const MAX_ACTION_BYTES = 10_000;
 const SHOWN_GROUPS = 100;
 const REUSE_MS_PER_GROUP = 2;
 const MAX_REUSE_MS = 20_000;
+const QUORUM_CHECK_MS = 100;
 type Names = Pick<Cluster, "clusterId" | "nodeId">;
 
 /** The console's cluster-wide routes. Any node can serve them. */
@@ -87,15 +97,24 @@ export function clusterRoutes(
   client: NodeClient,
   admission: Admission,
   monitor: Pick<Monitor, "copies">,
+  health: () => NodeHealth | null,
 ): [string, Route][] {
   const cluster = new SharedReading(
-    () => readCluster(client),
+    () => readCluster(client, health()),
     ({ groups }) => reuseMsFor(groups.length),
   );
+  let hadLeader = true;
   const status =
     (show: (query: Query, isAdmin: boolean) => Promise<HttpResponse>): Handle =>
-    async (query) =>
-      show(query, (await admission.admitToStatus(query.request)).isAdmin);
+    async (query) => {
+      const { isAdmin } = await admission.admitToStatus(query.request);
+      // A reused reading must not hide the start or the end of an outage.
+      if (health()?.hasLeader === !hadLeader) {
+        hadLeader = !hadLeader;
+        cluster.invalidate();
+      }
+      return show(query, isAdmin);
+    };
   return [
     ["/console/overview", { GET: status((_, isAdmin) => showOverview(names, cluster, isAdmin)) }],
     [
@@ -139,11 +158,13 @@ async function showOverview(
   cluster: SharedReading<ClusterView>,
   isAdmin: boolean,
 ): Promise<HttpResponse> {
-  const { nodes, groups, domains } = await cluster.get();
+  const { nodes, groups, domains, warnings, failedRollouts } = await cluster.get();
   const overview = isAdmin
     ? overviewOf(names, nodes, groups)
     : overviewOf(names, nodes.map(redactNode), groups.map(redactGroup));
-  return jsonResponse(200, { ...overview, domains } satisfies Overview);
+  // Other users may not know that a namespace exists.
+  const shown = { domains, warnings, failedRollouts: isAdmin ? failedRollouts : [] };
+  return jsonResponse(200, { ...overview, ...shown } satisfies Overview);
 }
 
 async function showCluster(
@@ -174,7 +195,7 @@ function view({ fragile, stopped }: Risk): ShownRisk {
   return { fragile: nameSome(fragile), stopped: nameSome(stopped) };
 }
 
-interface ClusterView {
+interface ClusterView extends Pick<Overview, "warnings" | "failedRollouts"> {
   readonly clusterStatus: ClusterStatus;
   readonly nodes: readonly NodeRow[];
   readonly groups: readonly GroupRow[];
@@ -183,15 +204,33 @@ interface ClusterView {
   managed?: Cluster["nodes"];
 }
 
-async function readCluster({ raft }: NodeClient): Promise<ClusterView> {
-  const clusterStatus = await adminOf(raft).lookAnyway();
+/** Stops waiting for a leader as soon as this node sees that none can be elected. */
+async function readStatus(raft: RaftClient, health: NodeHealth | null): Promise<ClusterStatus> {
+  let asking: Promise<ClusterStatus> | undefined;
+  for (;;) {
+    const status =
+      (await health?.statusWithoutQuorum()) ??
+      (await within((asking ??= adminOf(raft).lookAnyway()), QUORUM_CHECK_MS, null));
+    if (status !== null) {
+      return status;
+    }
+  }
+}
+
+async function readCluster({ raft }: NodeClient, health: NodeHealth | null): Promise<ClusterView> {
+  const clusterStatus = await readStatus(raft, health);
   const spares = sparesOf(clusterStatus);
   const reachable = clusterStatus.nodes.filter(({ reason }) => reason === "");
-  const views = await askEach({ raft }, reachable, (monitor) =>
-    monitor.look({ topic: "", partitionGroups: [] }),
-  );
+  const [views, responses] = await Promise.all([
+    askEach({ raft }, reachable, (monitor) => monitor.look({ topic: "", partitionGroups: [] })),
+    askNodes(raft, reachable, QUERY_TIMEOUT_MS, NO_GROUP, true),
+  ]);
+  const reports = responses.flatMap(({ report }) => report ?? []);
+  const down = clusterStatus.nodes.flatMap(({ nodeId, reason }) => (reason === "" ? [] : nodeId));
   return {
     clusterStatus,
+    warnings: warningsOf(reports, down),
+    failedRollouts: failedRolloutsOf(reports),
     domains: failureDomains(clusterStatus).map((each) => ({
       ...each,
       stopped: nameSome(each.stopped),

@@ -10,7 +10,7 @@ export function overviewOf(
   names: Pick<Cluster, "clusterId" | "nodeId">,
   nodes: readonly NodeRow[],
   groups: readonly GroupRow[],
-): Omit<Overview, "domains"> {
+): Omit<Overview, "domains" | "warnings" | "failedRollouts"> {
   const isWhole = nodes.length > 1 && nodes.every(({ reason }) => reason === "");
   const needy = groups.filter(
     ({ spare, outlook, problems }) =>

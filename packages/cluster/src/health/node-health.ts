@@ -1,0 +1,67 @@
+import type { KvStateMachine } from "@dt/kv";
+import { localNamespaces } from "@dt/kv/internal";
+import type { RaftGroup } from "@dt/raft";
+import { buildClusterStatus, type ClusterStatus } from "../admin/cluster-status.ts";
+import { askNodes } from "../admin/node-reports.ts";
+import type { ReportedHealth } from "../gen/groups.ts";
+import type { LocalMetadata } from "../metadata/local-metadata.ts";
+import type { NodeClient } from "../node/node-client.ts";
+import { lastBackupMs } from "./last-backup.ts";
+import type { MemberWatch } from "./member-watch.ts";
+
+const RESPONSE_MS = 1000;
+
+interface HealthParts {
+  readonly group: RaftGroup;
+  readonly stateMachine: KvStateMachine;
+  readonly metadata: LocalMetadata;
+  readonly members: MemberWatch;
+  readonly client: NodeClient;
+}
+
+/** The health of the cluster as one node sees it. Nothing here needs a quorum. */
+export class NodeHealth {
+  readonly members: Pick<MemberWatch, "peers" | "aheadMs">;
+  readonly #parts: HealthParts;
+
+  constructor(parts: HealthParts) {
+    this.members = parts.members;
+    this.#parts = parts;
+  }
+
+  get hasLeader(): boolean {
+    return this.#parts.group.leader() !== null;
+  }
+
+  get lastBackupMs(): number {
+    return lastBackupMs(this.#parts.stateMachine);
+  }
+
+  report(): ReportedHealth {
+    const { group, stateMachine, members } = this.#parts;
+    const namespaces = group.isLeader ? [...localNamespaces(stateMachine.tree)] : [];
+    return {
+      unreachable: members.peers.flatMap(({ nodeId, isReachable }) => (isReachable ? [] : nodeId)),
+      clockAheadMs: members.aheadMs,
+      leaderlessMs: group.status().leaderlessMs,
+      failedRollouts: namespaces.flatMap(({ namespace, hasFailed }) =>
+        hasFailed ? namespace : [],
+      ),
+    };
+  }
+
+  /** Builds the status from this node's copy of the cluster metadata. Null if it knows a leader, or reaches enough voters to elect one. */
+  async statusWithoutQuorum(): Promise<ClusterStatus | null> {
+    const { group, metadata, client } = this.#parts;
+    const status = group.status();
+    if (status.leaderId !== 0) {
+      return null;
+    }
+    const { members, voters } = status.configuration;
+    const responses = await askNodes(client.raft, members, RESPONSE_MS);
+    const up = responses.filter(({ nodeId, report }) => report !== null && voters.includes(nodeId));
+    return 2 * up.length > voters.length
+      ? null
+      : buildClusterStatus(status, metadata.listed(), responses);
+  }
+}

@@ -1,0 +1,45 @@
+import { span } from "../admin/group-health.ts";
+import type { NodeReport } from "../gen/groups.ts";
+
+/** Above the error of a reading. The alert ClocksDiffer has the same limit. */
+const MAX_CLOCK_OFFSET_MS = 2000;
+/** Longer than an election. */
+const CUT_OFF_MS = 3000;
+
+/** Describes the problems between nodes, one sentence each. Leaves out that the nodes in `down` are unreachable. */
+export function warningsOf(reports: readonly NodeReport[], down: readonly number[]): string[] {
+  const byNode = new Map(reports.map(({ nodeId, health }) => [nodeId, health]));
+  const all = [...byNode]
+    .flatMap(([nodeId, health]) => (health === undefined ? [] : { nodeId, ...health }))
+    .toSorted((a, b) => a.nodeId - b.nodeId);
+  const warnings: string[] = [];
+  const byLost = Map.groupBy(all, ({ unreachable }) =>
+    nameNodes(unreachable.filter((id) => !down.includes(id))),
+  );
+  for (const [lost, nodes] of byLost) {
+    if (lost !== "") {
+      warnings.push(`${nameNodes(nodes.map(({ nodeId }) => nodeId))} cannot reach ${lost}`);
+    }
+  }
+  const hasLeader = all.some(({ leaderlessMs }) => leaderlessMs === 0);
+  for (const { nodeId, leaderlessMs, clockAheadMs } of all) {
+    if (hasLeader && leaderlessMs > CUT_OFF_MS) {
+      warnings.push(`node ${nodeId} has been cut off from the leader for ${span(leaderlessMs)}`);
+    }
+    if (Math.abs(clockAheadMs) > MAX_CLOCK_OFFSET_MS) {
+      const offset = `${span(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? "ahead of" : "behind"}`;
+      warnings.push(`the clock of node ${nodeId} is ${offset} the other nodes`);
+    }
+  }
+  return warnings;
+}
+
+/** The namespaces whose last rollout has failed. */
+export function failedRolloutsOf(reports: readonly NodeReport[]): string[] {
+  return [...new Set(reports.flatMap(({ health }) => health?.failedRollouts ?? []))];
+}
+
+function nameNodes(ids: readonly number[]): string {
+  const sorted = ids.toSorted((a, b) => a - b);
+  return ids.length === 0 ? "" : `${ids.length === 1 ? "node" : "nodes"} ${sorted.join(", ")}`;
+}
