@@ -1,11 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { SimGroups } from "@dt/raft/testing";
 import fc from "fast-check";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { describe, expect, test } from "vitest";
 import { checkHistory } from "../../src/histories/check-history.ts";
 import type { Operation } from "../../src/histories/operation.ts";
 import { HistoryError, parseHistory } from "../../src/histories/parse-history.ts";
@@ -157,7 +157,9 @@ test("detects an altered read result", () => {
       changed++;
       const bad = history.map((o) => (o === victim ? { ...victim, found: "never written" } : o));
       const violation = checkHistory(bad as Operation[]);
-      expect(violation?.last).toEqual({ ...victim, found: "never written" });
+      // Of the operations that end at the same instant, any may be the last.
+      expect(violation?.last.end).toBe(victim.end);
+      expect(violation?.prefix).toContainEqual({ ...victim, found: "never written" });
     }),
     { numRuns: 60 },
   );
@@ -267,8 +269,7 @@ describe("history files", () => {
 });
 
 test("the command prints the result and the violating operations", () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-history-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratchDirectory();
   const check = (history: Operation[]): { status: number | null; stdout: string } => {
     const file = join(directory, "history.jsonl");
     writeFileSync(file, history.map((operation) => `${JSON.stringify(operation)}\n`).join(""));

@@ -11,10 +11,13 @@ function batchOf(payloads: readonly Uint8Array[], firstIndex = 1, term = 1, chai
   for (const payload of payloads) {
     builder.add(EntryType.normal, 7, Buffer.from(payload), 0, payload.length);
   }
-  const [batch, ...rest] = builder.seal(firstIndex, term, 1_700_000_000_000, chain);
-  assert.equal(rest.length, 0);
-  assert.ok(batch);
-  return batch;
+  // The builder starts another batch at the end of a slab.
+  return builder.seal(firstIndex, term, 1_700_000_000_000, chain).reduce((head, next) => {
+    assert.deepEqual([next.firstIndex, next.prevChain], [head.lastIndex + 1, head.chain]);
+    const bytes = Buffer.concat([head.bytes, next.bytes]);
+    assert.ok(bytes.length > 4096, "entries that fit the first slab form one batch");
+    return { ...head, lastIndex: next.lastIndex, chain: next.chain, bytes };
+  });
 }
 
 const payloads = fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 1, maxLength: 20 });
