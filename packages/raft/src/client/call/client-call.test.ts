@@ -74,9 +74,11 @@ test.each([
   rejection(Status.denied, "DT_RPC_DENIED"),
   new RpcError({ code: "DT_RPC_FLOW_CONTROL", waitingCalls: 1, limit: 1 }),
 ])("still reports an unknown outcome when a later attempt fails with $message", async (error) => {
-  const { call, ended } = started(300);
+  const { call, ended, router } = started(300);
   loseResponse(call);
   call.onFail(error);
+  // A call that expired in the backlog would have the timeout as its cause.
+  router.onRoom(call.route);
   await expect(ended).rejects.toMatchObject({ ...UNKNOWN, cause: error });
 });
 
