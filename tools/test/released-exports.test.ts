@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
+import { RELEASES } from "@dt/test-kit";
 import { parseSync } from "oxc-parser";
 import { expect, test } from "vitest";
 import { root } from "./guides/project.ts";
@@ -35,18 +36,15 @@ function exportsOf(read: Read, manifest: string): string[] {
   });
 }
 
-test.each(["bdf1e77", "a21dfb20", "2cc2ba62", "b04252e8"])(
-  "every name of %s is still exported",
-  (release) => {
-    // The console is a web page, and no user imports its types.
-    const manifests = git("ls-tree", "-r", "--name-only", release)
-      .split("\n")
-      .filter((path) => /^((packages|apps)\/(?!console)[^/]+\/)?package\.json$/u.test(path));
-    const readReleased: Read = (path) => git("show", `${release}:${path}`);
-    const released = manifests.flatMap((manifest) => exportsOf(readReleased, manifest));
-    const current = new Set(manifests.flatMap((manifest) => exportsOf(readCurrent, manifest)));
-    expect(released).toContain("packages/kv/package.json .: value KvClient");
-    expect(released).toContain("packages/kv/package.json .: KvNode");
-    expect(released.filter((name) => !current.has(name))).toEqual([]);
-  },
-);
+test.each(RELEASES)("every name of %s is still exported", (release) => {
+  // The console is a web page, and no user imports its types.
+  const manifests = git("ls-tree", "-r", "--name-only", release)
+    .split("\n")
+    .filter((path) => /^((packages|apps)\/(?!console)[^/]+\/)?package\.json$/u.test(path));
+  const readReleased: Read = (path) => git("show", `${release}:${path}`);
+  const released = manifests.flatMap((manifest) => exportsOf(readReleased, manifest));
+  const current = new Set(manifests.flatMap((manifest) => exportsOf(readCurrent, manifest)));
+  expect(released).toContain("packages/kv/package.json .: value KvClient");
+  expect(released).toContain("packages/kv/package.json .: KvNode");
+  expect(released.filter((name) => !current.has(name))).toEqual([]);
+});

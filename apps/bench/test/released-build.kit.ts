@@ -1,13 +1,12 @@
 import { execFile } from "node:child_process";
-import { cpSync, existsSync, readdirSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
-export const RELEASES: readonly string[] = ["bdf1e77", "a21dfb20", "2cc2ba62", "b04252e8"];
-
 const runFile = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
+const TOOLS = join(ROOT, "node_modules", ".bin");
 
 /**
  * Builds the CLI and server of a released commit in `directory`. It reuses the installed tools and packages, so it
@@ -31,10 +30,28 @@ export async function buildReleased(commit: string, directory: string): Promise<
         const generator = join(directory, "tools", "gen", "generate.mjs");
         await runFile(process.execPath, [generator], { cwd: there });
       }
+      await stripTypes(there);
     }
   }
-  // The dependencies of the release's tests are not installed, so skip type checking.
-  const compiler = join(ROOT, "node_modules", ".bin", "tsc");
-  await runFile(compiler, ["-b", "--noCheck", join("apps", "cli")], { cwd: directory });
+  // The releases with a console start from bundles, which load in a quarter of the time.
+  if (existsSync(join(directory, "apps", "console"))) {
+    const options = { cwd: directory };
+    await runFile(join(TOOLS, "vite"), ["build", "apps/console"], options);
+    await runFile(process.execPath, ["scripts/bundle.mjs", "apps/cli", "apps/server"], options);
+  }
   return join(directory, "apps", "cli", "bin", "dt.mjs");
+}
+
+/** Compiles a workspace without its tests and declarations. */
+async function stripTypes(workspace: string): Promise<void> {
+  const project = join(workspace, "tsconfig.strip.json");
+  const off = { composite: false, declaration: false, declarationMap: false, sourceMap: false };
+  const config = {
+    extends: "./tsconfig.json",
+    compilerOptions: { ...off, incremental: true, noCheck: true, noResolve: true, types: [] },
+    include: ["src", "testing"],
+    exclude: ["**/*.test.*"],
+  };
+  writeFileSync(project, JSON.stringify(config));
+  await runFile(join(TOOLS, "tsc"), ["-p", project]);
 }

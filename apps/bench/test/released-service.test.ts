@@ -1,7 +1,6 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { globSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as pause } from "node:timers/promises";
@@ -11,6 +10,7 @@ import { freePorts } from "@dt/raft/testing";
 import { connect, type Method, type Service } from "@dt/service";
 import { queryService } from "@dt/service/internal";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import type { BankOptions, Transfer } from "./bank-server.kit.ts";
 import { buildReleased } from "./released-build.kit.ts";
@@ -31,8 +31,7 @@ test(
   "a loaded service of 0.3.0 switches to a database, and survives five deploys with killed leaders",
   { timeout: 900_000 },
   async ({ skip }) => {
-    const directory = mkdtempSync(join(tmpdir(), "dt-released-service-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratchDirectory();
     if ((await buildReleased("b04252e8", join(directory, "release"))) === null) {
       skip("the history of the repository, with commit b04252e8, is not here");
     }

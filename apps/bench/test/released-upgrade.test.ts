@@ -1,15 +1,16 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, mkdtempSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { RELEASES } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, onTestFinished, test, type TestContext } from "vitest";
 import { runUpgrade } from "../src/suites/upgrade-bench.ts";
 import type { CountersOptions } from "./counters-server.kit.ts";
-import { buildReleased, RELEASES } from "./released-build.kit.ts";
+import { buildReleased } from "./released-build.kit.ts";
 
 /** Enough for a21dfb20 to store its entries in bundles. */
 const GROUPS = 100;
@@ -17,8 +18,7 @@ const ADD = 256;
 const PATIENCE_MS = 60_000;
 const PROGRAM = fileURLToPath(new URL("counters-server.kit.js", import.meta.url));
 
-const scratch = mkdtempSync(join(tmpdir(), "dt-released-"));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+const scratch = scratchDirectory(afterAll);
 const builds = new Map<string, Promise<string | null>>();
 
 /** Returns the `dt.mjs` of a release. Each release is built once. */
@@ -87,6 +87,7 @@ const UPGRADES = [
   ["a21dfb20", "one node"],
   ["a21dfb20", "all nodes"],
   ["2cc2ba62", "one node"],
+  ["cddabb38", "one node"],
 ] as const;
 
 test.for(RELEASES)(

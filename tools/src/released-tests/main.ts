@@ -11,7 +11,7 @@ import { compare, type FileResult } from "./compare.ts";
 import { EXPECTED_FAILURES } from "./expected-failures.ts";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
-const PREVIOUS_RELEASE = "b04252e8";
+const PREVIOUS_RELEASE = "cddabb38";
 const END_TO_END = ["apps/cli/test/", "apps/server/test/"];
 const USAGE = `usage: node tools/dist/src/released-tests/main.js [--release COMMIT] [--workers N] [FILTER...]
 A filter is a part of the path of a test file. Default: --release ${PREVIOUS_RELEASE} --workers 1 ${END_TO_END.join(" ")}`;
@@ -52,7 +52,8 @@ async function main(): Promise<number> {
     ...expected.map((text) => `expected: ${text}`),
     ...outdated.map((text) => `LISTED, BUT DID NOT FAIL: ${text}`),
     ...unexpected.map((text) => `FAILED: ${text}`),
-    `${values.release}: ${results.length} of ${files.length} files ran, ${passed} tests passed, ${expected.length} failed as expected, ${unexpected.length} failed unexpectedly`,
+    `${values.release}: ${results.length} of ${files.length} files ran, and ${expected.length} tests failed as expected`,
+    `${passed} passed, ${unexpected.length + outdated.length} failed`,
   ];
   console.log(lines.join("\n"));
   // vitest also fails for an error that belongs to no test.
