@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { needsPrograms } from "@dt/test-kit";
-import { expect, onTestFinished, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
@@ -13,15 +13,9 @@ const MANIFESTS = readFileSync(join(ROOT, "deploy/kubernetes.yaml"), "utf8");
 /** The executable path in the unit file. */
 const PROGRAM = "/usr/local/bin/dt";
 
-function scratch(): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-deploy-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  return directory;
-}
-
 /** Returns the output of `systemd-analyze verify`, which only warns about unknown names and values. */
 function complaintsAbout(unit: string, name = "dt.service"): string {
-  const file = join(scratch(), name);
+  const file = join(scratchDirectory(), name);
   writeFileSync(file, unit.replaceAll(PROGRAM, process.execPath));
   const argv = ["verify", "--recursive-errors=no", "--man=no", file];
   const { status, stderr } = spawnSync("systemd-analyze", argv, { encoding: "utf8" });
@@ -43,7 +37,7 @@ interface Manifest {
 
 /** Type-checks the manifests against the Kubernetes types, which detects unknown and missing fields. */
 function mistakesIn(manifests: string): string {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const lines = parseAllDocuments(manifests).map((document, at) => {
     const manifest = document.toJS() as Manifest;
     const { apiVersion, kind } = manifest;

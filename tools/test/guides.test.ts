@@ -39,7 +39,8 @@ test.each(READMES)("the example of %s runs as printed", async (page) => {
     text: command,
     expected: ["The cluster serves"],
   }));
-  const expected = readGuide(page).match(/(?<=(?:It|program|run) prints `)[^`]+/gu) ?? [];
+  const printed = /(?<=(?:It|program|run) prints (?:`[^`]+` and )?`)[^`]+/gu;
+  const expected = readGuide(page).match(printed) ?? [];
   await follow([
     ...servers,
     { line: 0, kind: "save", file: "example.mts", text },

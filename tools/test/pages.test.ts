@@ -24,6 +24,18 @@ test("each test that the failure page cites has the cited title", () => {
   expect(wrong).toEqual([]);
 });
 
+test.each([
+  ["cluster", "counters"],
+  ["codec", "frames"],
+  ["kv", "settings"],
+  ["mq", "embedded"],
+  ["raft-log-file", "durable-counter"],
+])("the README of %s shows the example %s as it is", (name, example) => {
+  const read = (path: string): string => readFileSync(join(root, "packages", name, path), "utf8");
+  const block = `\`\`\`ts\n${read(`examples/${example}.ts`)}\`\`\``;
+  expect(read("README.md").replaceAll('"dt/', '"@dt/')).toContain(block);
+});
+
 test("no handwritten user page has more than 2,500 words of prose", () => {
   const counts = PAGES.filter((page) => /^docs\/(?!internals\/)|README\.md$/u.test(page))
     .map((page) => ({ page, text: readFileSync(join(root, page), "utf8") }))

@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { expect, onTestFinished, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, test } from "vitest";
 
 const MAIN = fileURLToPath(new URL("../src/site/main.js", import.meta.url));
 const API = "/** A client. */\nexport declare class Client { call(): void }\n";
@@ -14,8 +14,7 @@ function build(
   guide: string,
   api = API,
 ): { status: number | null; output: string; read: (page: string) => string } {
-  const root = mkdtempSync(join(tmpdir(), "dt-site-"));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = scratchDirectory();
   const files = {
     "package.json": JSON.stringify({
       name: "dt",

@@ -1,24 +1,17 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readdirSync } from "node:fs";
 import { needs } from "@dt/test-kit";
-import { describe, onTestFinished, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { describe, test } from "vitest";
 import { compareWithRedis } from "../src/peers/compare-redis.ts";
 import { REDIS_PROGRAM, RedisTarget, redisVersion } from "../src/peers/redis-target.ts";
 import { prepareLoad, type Store } from "../src/peers/store-load.ts";
 
 const version: string | null = redisVersion(REDIS_PROGRAM);
 
-function scratch(): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-bench-test-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  return directory;
-}
-
 describe("comparison with a real redis-server", needs("redis-server", version !== null), () => {
   test.each(["put", "get"] as const)("%ss have no errors and leave no data", async (op) => {
-    const directory = scratch();
+    const directory = scratchDirectory();
     const { workload, config, ours, peer } = await compareWithRedis({
       op,
       valueSize: 1024,
@@ -40,7 +33,7 @@ describe("comparison with a real redis-server", needs("redis-server", version !=
   });
 
   test("returns a value byte for byte, and calls fail after the server exits", async () => {
-    const redis = await RedisTarget.open(REDIS_PROGRAM, 2, scratch());
+    const redis = await RedisTarget.open(REDIS_PROGRAM, 2, scratchDirectory());
     try {
       const value = Buffer.from([0xff, 0, 13, 10]);
       await redis.connectionOf(0).set("a", value);
@@ -64,7 +57,7 @@ test.each([
   ["is missing", "no-such-redis-server", /did not become ready.*ENOENT/u],
   ["exits immediately", process.execPath, /did not become ready.*--bind/u],
 ])("reports the reason and leaves no data when the server %s", async (_name, program, reason) => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   assert.equal(redisVersion(program), null);
   await assert.rejects(RedisTarget.open(program, 1, directory), reason);
   assert.deepEqual(readdirSync(directory), []);

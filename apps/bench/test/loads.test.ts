@@ -1,10 +1,12 @@
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { NEEDS_LINUX } from "@dt/test-kit";
+import { GO_ENV, NEEDS_LINUX } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { footprintLoad, kafkaLoad, tailLoad } from "../src/loads/queue-loads.ts";
 import { roundsLoad } from "../src/loads/rounds-load.ts";
 import { connectionsLoad, etcdLoad, groupsLoad } from "../src/loads/store-loads.ts";
+
+Object.assign(process.env, GO_ENV);
 
 const OPTIONS = {
   nodes: 1,

@@ -19,6 +19,14 @@ test("the service benchmark measures each load on both sides", async () => {
     "shardedWritesPerSecond",
   ]);
   expect(Object.values(report).map((row) => Object.keys(row).length)).toEqual([3, 3, 3, 3, 3, 3]);
+  for (const [load, row] of Object.entries(report)) {
+    // CPU time is measured only on Linux.
+    if (process.platform === "linux" || load.endsWith("PerSecond")) {
+      expect(Object.entries(row).filter(([, value]) => !(value > 0 && value < Infinity))).toEqual(
+        [],
+      );
+    }
+  }
 });
 
 test("the benchmark of live reads waits for every subscriber", async () => {

@@ -64,7 +64,7 @@ describe("workloads", () => {
       assert.ok(Number(report.extra[name]) > 0, name);
     }
     for (const name of ["rawSocketShare", "oneGroupShare", "plainShare"]) {
-      assert.ok(Number(report.extra[name]) >= 0, name);
+      assert.ok(Number(report.extra[name]) > 0, name);
     }
   });
 

@@ -3,10 +3,10 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt, DtProcess } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 const RECORDING = fileURLToPath(
   new URL("../../test/released/bdf1e77/calls.recording", import.meta.url),

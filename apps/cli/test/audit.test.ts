@@ -5,11 +5,11 @@ import { RaftClient } from "@dt/raft";
 import { startCluster } from "@dt/server";
 import { until } from "@dt/test-kit";
 import type { Command } from "commander";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, it } from "vitest";
 import { CliContext } from "../src/cli-context.ts";
 import { createProgram } from "../src/program.ts";
 import { dt } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 /** In order: a command with its arguments, and its record as `action target detail`. */
 const AUDITED: readonly (readonly [command: string, words: string, record: RegExp])[] = [
@@ -81,7 +81,7 @@ const EXEMPT: Readonly<Record<string, string>> = {
     "mq topic compact, cluster snapshot, cluster transfer, cluster renew-witnesses",
 };
 
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 const cluster = await startCluster({ directory: join(cwd, ".data"), nodeCount: 1 });
 const raft = new RaftClient({ endpoints: cluster.endpoints });
 afterAll(async () => {

@@ -10,18 +10,18 @@ import {
   type Cluster,
   type ClusterNode,
 } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { MemberView } from "../src/cluster/member-list.ts";
 import { CliExit } from "../src/exit-code.ts";
 import { membersOf, prepareNew, rename, restore } from "./restored.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const RELEASED = fileURLToPath(
   new URL("../../test/released/bdf1e77/snapshot.file", import.meta.url),
 );
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let old: Cluster;
 
 beforeAll(async () => {

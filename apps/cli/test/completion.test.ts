@@ -2,14 +2,14 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { findProgram, needs, needsPrograms } from "@dt/test-kit";
-import { beforeAll, describe, expect, it } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dt } from "./run-dt.kit.ts";
 import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const SHELLS = ["bash", "zsh", "fish"] as const;
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 
 beforeAll(async () => {
   writeFileSync(join(directory, "tree of ours.yaml"), "");

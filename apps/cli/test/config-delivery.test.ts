@@ -11,11 +11,11 @@ import {
 import { join } from "node:path";
 import { startCluster } from "@dt/server";
 import { needs, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 const cluster = await startCluster({ directory: join(cwd, "data"), nodeCount: 1 });
 afterAll(() => cluster.close());
 const env = { DT_ENDPOINTS: cluster.endpoints, XDG_STATE_HOME: join(cwd, "state") };

@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { startCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, describe, expect, it } from "vitest";
 import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 const cluster = await startCluster({ directory: join(cwd, "data"), nodeCount: 1, http: true });
 afterAll(() => cluster.close());
 const env = { DT_ENDPOINTS: cluster.endpoints };

@@ -7,16 +7,16 @@ import { connect, connectSettings, Releases, type Rollout, type SettingsSchema }
 import { RolloutDriver } from "@dt/kv/internal";
 import { startCluster } from "@dt/server";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const TEST_MS = 300_000;
 const ANY: SettingsSchema<unknown> = {
   "~standard": { version: 1, vendor: "test", validate: (value) => ({ value }) },
 };
 
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 const cluster = await startCluster({ directory: join(cwd, "data"), http: true });
 const kv = await connect(cluster.endpoints);
 afterAll(async () => {

@@ -5,12 +5,12 @@ import { connect, Releases } from "@dt/kv";
 import { pollRecordKey, recordPolls, ReleaseKeys, RolloutDriver } from "@dt/kv/internal";
 import { startCluster } from "@dt/server";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, describe, expect, it } from "vitest";
 import { dt, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const HOUR_MS = 3_600_000;
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 const cluster = await startCluster({ directory: cwd, nodeCount: 1 });
 const kv = await connect(cluster.endpoints, { timeoutMs: 60_000 });
 afterAll(async () => {

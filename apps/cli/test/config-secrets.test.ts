@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { dt, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 const cluster = await startCluster({ directory: join(cwd, "data"), nodeCount: 1, http: true });
 afterAll(() => cluster.close());
 const origin = `http://127.0.0.1:${cluster.nodes[0]?.httpPort}`;

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { connectSettings, type SettingsSchema } from "@dt/kv";
 import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import { startCluster, type Cluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { Authority } from "./certificates.kit.ts";
 import { dt, DtProcess, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const TOKEN = "a-token-that-is-long-enough-for-the-test";
 const SCHEMA: SettingsSchema<unknown> = {
@@ -15,7 +15,7 @@ const SCHEMA: SettingsSchema<unknown> = {
 
 const authority = await Authority.create();
 const tls = { ca: authority.cert };
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let cluster: Cluster;
 
 function file(name: string, text: string): string {

@@ -2,11 +2,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { connectSettings, type SettingsSchema } from "@dt/kv";
 import { startCluster, type Cluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { dt, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let cluster: Cluster;
 
 beforeAll(async () => {

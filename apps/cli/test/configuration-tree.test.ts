@@ -3,10 +3,10 @@ import { fileURLToPath } from "node:url";
 import { KvClient, type KvWatch } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { formatAddress, KV_GROUP_ID, prepareCluster, startCluster, type Cluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { listPages } from "../src/kv/list-pages.ts";
 import { dt } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const FIXTURE = fileURLToPath(new URL("../../test/fixtures/shop.yaml", import.meta.url));
 /** Per client. There are two clients. */
@@ -15,7 +15,7 @@ const WRITES = 300;
 /** The contents of a directory: the text of each value, or null for a subdirectory. */
 type State = Map<string, string | null>;
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let cluster: Cluster;
 
 beforeAll(async () => {

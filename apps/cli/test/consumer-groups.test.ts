@@ -1,8 +1,8 @@
 import { startCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run, type Finished } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 it("shows the lag of consumer groups and seeks them to other offsets", async () => {
   const directory = scratchDirectory();

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import { startCluster } from "@dt/server";
 import { until } from "@dt/test-kit";
-import { beforeEach, describe, expect, it, vi } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { Authority } from "./certificates.kit.ts";
 import { DtProcess, dt } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 /** Generous, because the machine may stall. */
 const PATIENCE_MS = 60_000;
@@ -17,7 +17,7 @@ vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
 const authority = await Authority.create();
 const certificate = await authority.issue("node", 0.2);
 const users = `alice ${await makeScramSecret("wonderland", { iterations: 4096 })}\n`;
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 
 const GOOD = {
   "ca.crt": authority.cert,

@@ -4,9 +4,9 @@ import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { dt, DtProcess } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 /** Generous, because the machine may stall. */
 

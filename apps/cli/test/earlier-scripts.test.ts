@@ -5,11 +5,11 @@ import { KvClient, openSettings, Releases, type SettingsSchema } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { startCluster, type Cluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dt, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 let cluster: Cluster;
 let raft: RaftClient;
 let kv: KvClient;

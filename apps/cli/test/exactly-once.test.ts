@@ -2,10 +2,10 @@ import { createServer, connect, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { startCluster, type Cluster } from "@dt/server";
 import { freePorts } from "@dt/raft/testing";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 /** A proxy that drops the first response to a request containing a given text, and closes the connection. */
 class LossyWay {
@@ -67,7 +67,7 @@ class LossyWay {
   }
 }
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let cluster: Cluster;
 let way: LossyWay;
 

@@ -8,16 +8,16 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { ClusterAdmin, startCluster, TopicAdmin, type ClusterNode } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { QUICK } from "./cluster.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 const DAY_MS = 86_400_000;
 const WAIT = { timeout: TIMEOUT_MS, interval: 250 };
 
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 const cluster = await startCluster({
   directory: join(cwd, "cluster"),
   http: true,

@@ -3,11 +3,11 @@ import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { needs } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it } from "vitest";
 import { stringify } from "yaml";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run, DtProcess } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 const HOST = "::1";
 const hasIpv6 = Object.values(networkInterfaces())

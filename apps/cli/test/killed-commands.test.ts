@@ -1,11 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { RaftClient } from "@dt/raft";
 import { ClusterAdmin, formatAddress, startCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished } from "vitest";
 import { QUICK } from "./cluster.kit.ts";
 import { ConstantLoad } from "./constant-load.kit.ts";
 import { DtProcess } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
 const PAUSE_MS = 20;

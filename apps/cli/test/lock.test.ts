@@ -2,12 +2,12 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { startCluster, type Cluster } from "@dt/server";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { DT, dt, DtProcess } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let cluster: Cluster;
 let env: NodeJS.ProcessEnv;
 

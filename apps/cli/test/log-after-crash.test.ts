@@ -9,12 +9,12 @@ import {
   readIdentity,
   type FileLog,
 } from "@dt/raft-log-file";
-import { beforeAll, describe, expect, test, vi } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { packDirectory, unpackDirectory } from "./released/packed-directory.ts";
 import { SummingMachine } from "./released/summing-machine.ts";
 import { dt } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -34,7 +34,7 @@ interface Crashed {
   readonly place: RegExp;
 }
 
-const root = sharedDirectory();
+const root = scratchDirectory(afterAll);
 let count = 0;
 const crashed = new Map<string, Crashed>();
 let liveDump = "";

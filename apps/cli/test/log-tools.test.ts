@@ -5,18 +5,18 @@ import { EntryType } from "@dt/raft";
 import { adoptCopy, DataDirectory } from "@dt/raft-log-file";
 import { KV_GROUP_ID, startCluster } from "@dt/server";
 import protobuf from "protobufjs";
-import { beforeAll, describe, expect, it } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { payloadDecoder } from "../src/log/payload-decoder.ts";
 import { dt } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 /** A snapshot of another cluster, in a file that does not record the cluster id. */
 const RELEASED = fileURLToPath(
   new URL("../../test/released/bdf1e77/snapshot.file", import.meta.url),
 );
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let whileRunning: Awaited<ReturnType<typeof dt>>[] = [];
 
 beforeAll(async () => {

@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster } from "@dt/server";
-import { beforeAll, describe, expect, it } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const NODES = ["cluster/node-1", "cluster/node-2", "cluster/node-3"];
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 
 beforeAll(async () => {
   const cluster = await startCluster({ directory: join(directory, "cluster"), nodeCount: 3 });

@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { formatAddress, startCluster, type Cluster, type ClusterNode } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import type { MemberView } from "../src/cluster/member-list.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let cluster: Cluster;
 let joining: ClusterNode;
 

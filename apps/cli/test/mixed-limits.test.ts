@@ -1,8 +1,8 @@
 import { appendFileSync } from "node:fs";
 import { prepareCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished } from "vitest";
 import { dt } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 it("stores or rejects each write where the nodes have different limits", async () => {
   const directory = scratchDirectory();

@@ -1,10 +1,10 @@
 import { RaftClient } from "@dt/raft";
 import { startCluster } from "@dt/server";
-import { expect, it, onTestFinished } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, expect, it, onTestFinished } from "vitest";
 import { hasOldLeader } from "../src/client/old-leader.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 
 it("recognizes a leader before 0.3.0 by its status", async () => {
   const cluster = await startCluster({ directory, nodeCount: 1 });

@@ -11,16 +11,16 @@ import { startCluster, type ClusterNode } from "@dt/server";
 import { defineService, serve } from "@dt/service";
 import { STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
 import type { Command } from "commander";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeEach, expect, test, vi } from "vitest";
 import { CliContext } from "../src/cli-context.ts";
 import { main } from "../src/main.ts";
 import { createProgram } from "../src/program.ts";
 import { dt, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 const save = (name: string, text: string): string => {
   writeFileSync(join(cwd, name), text);
   return join(cwd, name);

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { RaftClient } from "@dt/raft";
 import { ClusterAdmin, formatAddress, startCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished } from "vitest";
 import { ConstantLoad } from "./constant-load.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
 const GUIDE = readFileSync(

@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { NEEDS_LINUX } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt, DT, DtProcess } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 it("reports an unsupported Node version in one sentence", () => {
   const old = `Object.defineProperty(process, "versions", { value: { node: "20.20.2" } });`;

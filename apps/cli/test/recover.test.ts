@@ -15,11 +15,11 @@ import {
 import { DataDirectory } from "@dt/raft-log-file";
 import { formatAddress, startCluster, type GroupRow } from "@dt/server";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { SummingMachine } from "./released/summing-machine.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
 vi.setConfig({ testTimeout: 4 * PATIENCE_MS });

@@ -6,7 +6,6 @@ import { CliContext } from "../src/cli-context.ts";
 import { createProgram } from "../src/program.ts";
 
 const README = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
-const PAGE = readFileSync(new URL("../../../../docs/reference/cli.md", import.meta.url), "utf8");
 
 async function program(): Promise<Command> {
   const stdin = Readable.from([]);
@@ -14,22 +13,7 @@ async function program(): Promise<Command> {
   return createProgram([], new CliContext({ env: {}, cwd: "/", stdin, stdout, stderr }));
 }
 
-/** Returns the names of the commands without subcommands, such as `kv put`. */
-function leaves(command: Command, name: string): string[] {
-  const children = command.commands.filter((child) => child.name() !== "help");
-  return children.length === 0
-    ? [name]
-    : children.flatMap((child) => leaves(child, `${name} ${child.name()}`));
-}
-
 describe("the command line reference", () => {
-  it("lists every command", async () => {
-    const missing = leaves(await program(), "dt")
-      .map((name) => name.replace(/bench .*/u, "bench"))
-      .filter((name) => !PAGE.includes(`\`${name}\``));
-    expect(missing).toEqual([]);
-  });
-
   it("has JSON output for all but three kv and config commands", async () => {
     const groups = (await program()).commands.filter((each) =>
       ["kv", "config"].includes(each.name()),

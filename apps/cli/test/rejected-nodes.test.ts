@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { makeScramSecret } from "@dt/rpc";
 import { prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 import { QUICK } from "./cluster.kit.ts";
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 const RIGHT = join(directory, "node.password");
 const WRONG = join(directory, "old.password");
 let cluster: Cluster;

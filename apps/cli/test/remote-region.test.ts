@@ -1,8 +1,8 @@
 import { formatAddress, startCluster, type ClusterNode, type GroupRow } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { dt as run } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 function flags(flag: string, nodes: readonly ClusterNode[]): string {
   return nodes.map((node) => `${flag} ${node.nodeId}=${formatAddress(node)}`).join(" ");

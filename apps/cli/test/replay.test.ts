@@ -15,16 +15,16 @@ import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { startCluster, TopicDirectory } from "@dt/server";
 import type { ByteWriter } from "@dt/codec";
-import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const UPPER = 300;
 const FILE = "traffic.dtr";
 const REQUESTS = 250;
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 
 const upper: Handler = (request, body, start, end) => {
   request.replyBytes(Buffer.from(body.toString("utf8", start, end).toUpperCase()));

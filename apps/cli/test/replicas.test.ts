@@ -8,17 +8,17 @@ import {
   type GroupRow,
   type Placement,
 } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK } from "./cluster.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
 vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: PATIENCE_MS });
 
 // The tests follow one cluster that starts with a single node.
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 const cluster = await startCluster({ directory, nodeCount: 1, settings: QUICK, http: true });
 const first = cluster.node(1);
 const raft = new RaftClient({ endpoints: [first], timeoutMs: PATIENCE_MS });

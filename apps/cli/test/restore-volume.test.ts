@@ -1,11 +1,11 @@
 import { mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startBroker } from "@dt/mq/broker";
-import { beforeAll, expect, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 const dt = (...argv: string[]) => run(argv, { cwd: directory, env: {} });
 
 beforeAll(async () => {

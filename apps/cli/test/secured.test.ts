@@ -4,11 +4,11 @@ import { connect as connectTls } from "node:tls";
 import { RpcClient, RpcError, RpcServer, scramCredentials } from "@dt/rpc";
 import { startCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { Authority } from "./certificates.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 import { QUICK } from "./cluster.kit.ts";
 
 /** Generous, because the machine may stall. */
@@ -16,7 +16,7 @@ import { QUICK } from "./cluster.kit.ts";
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS, hookTimeout: 2 * TIMEOUT_MS });
 
 const authority = await Authority.create();
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 let cluster: Cluster;
 
 function file(name: string, text?: string): string {

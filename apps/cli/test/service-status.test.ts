@@ -1,16 +1,14 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { connect, defineService, serve } from "@dt/service";
 import { STEADY, TIMEOUT_MS } from "@dt/test-kit";
-import { expect, onTestFinished, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, test } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt } from "./run-dt.kit.ts";
 
 test("cluster status and cluster groups name a replica of a service that differs", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-service-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
   const start = (nodeId: number) => {

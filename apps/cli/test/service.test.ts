@@ -4,12 +4,12 @@ import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret } from "@dt/rpc";
 import { defineService, reject, serve, serviceSecurity } from "@dt/service";
 import { STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import * as z from "zod";
 import { CliExit } from "../src/exit-code.ts";
 import { Authority } from "./certificates.kit.ts";
 import { dt, DtProcess } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 const Seats = defineService({
   name: "seats",

@@ -2,11 +2,11 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { GroupAdmin, prepareCluster, type Cluster } from "@dt/server";
 import { appendFileSync } from "node:fs";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { dt, type Finished } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
-const directory = sharedDirectory();
+const directory = scratchDirectory(afterAll);
 const [port] = await freePorts(1);
 let cluster: Cluster;
 

@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it } from "vitest";
 import { DT } from "./run-dt.kit.ts";
 import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 const SECRET = [process.execPath, DT, "auth", "secret", "bob"];
 

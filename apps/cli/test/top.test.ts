@@ -1,11 +1,11 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { LoadSample } from "../src/top/sample.ts";
 import { dt, DT } from "./run-dt.kit.ts";
 import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 

@@ -2,10 +2,10 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { startCluster, type GroupRow } from "@dt/server";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 import { QUICK } from "./cluster.kit.ts";
 
 const PATIENCE_MS = 60_000;

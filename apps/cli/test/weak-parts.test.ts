@@ -6,10 +6,10 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { STEADY, TIMEOUT_MS } from "@dt/test-kit";
 import { mkdirSync } from "node:fs";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { weakPartsOf } from "../src/cluster/weak-parts.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { scratchDirectory } from "./scratch.kit.ts";
 
 test("the status of five nodes names the groups and ports that tolerate fewer than two failures", async () => {
   const directory = scratchDirectory();

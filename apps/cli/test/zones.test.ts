@@ -4,18 +4,18 @@ import { connect, MqClient, type MqChannel } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { ClusterAdmin, startCluster, TopicAdmin } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { ConstantLoad } from "./constant-load.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
-import { sharedDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 const WAIT = { timeout: TIMEOUT_MS, interval: 100 };
 const FETCH_COMMAND = 97;
 
 const cluster = await startCluster({
-  directory: sharedDirectory(),
+  directory: scratchDirectory(afterAll),
   nodeCount: 6,
   zones: 3,
   http: true,

@@ -1,11 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeScramSecret } from "@dt/rpc";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it } from "vitest";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
+import { ask, startNodes } from "./monitored-nodes.ts";
 
 it("a node that has seen no leader since it started does not authorize requests with its stored permissions", async () => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const secret = await makeScramSecret("password", { iterations: 4096 });
   writeFileSync(join(directory, "users"), `node ${secret}\nalice ${secret}\n`);
   writeFileSync(join(directory, "password"), "password");

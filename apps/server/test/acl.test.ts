@@ -19,16 +19,10 @@ import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import { until } from "@dt/test-kit";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { GroupAdmin } from "../src/index.ts";
-import {
-  ask,
-  scratch,
-  startNodes,
-  type Asked,
-  type AtEnd,
-  type MonitoredNode,
-} from "./monitored-nodes.ts";
+import { ask, startNodes, type Asked, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
 
 /** The token of the client named ci. */
 const TOKEN = "token-of-a-program-that-builds-things";
@@ -70,7 +64,7 @@ function http(user: string, method: string, path: string, node = 0, body = ""): 
 }
 
 beforeAll(async () => {
-  const directory = scratch(atEnd);
+  const directory = scratchDirectory(atEnd);
   const lines = await Promise.all(
     ["node", "root", "alice", "bob"].map(
       async (name) => `${name} ${await makeScramSecret(name, { iterations: 4096 })}\n`,

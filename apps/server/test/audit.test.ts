@@ -7,9 +7,10 @@ import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { scramCredentials } from "@dt/rpc";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { Kafka, logLevel } from "kafkajs";
 import { expect, onTestFinished, test } from "vitest";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
+import { ask, startNodes } from "./monitored-nodes.ts";
 import { startSecured } from "./secured-node.ts";
 
 const treeOf = (raft: RaftClient) =>
@@ -200,7 +201,7 @@ test("old records are deleted", async () => {
     clusterId: "audit",
     nodeId: 1,
     members,
-    dataDir: scratch(),
+    dataDir: scratchDirectory(),
     group: QUICK,
     auditRetentionMs: 200,
   });

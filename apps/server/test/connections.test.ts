@@ -6,16 +6,17 @@ import { freePorts } from "@dt/raft/testing";
 import { until } from "@dt/test-kit";
 import { blob, openFrames, request, text, type Frames } from "@dt/test-kit/kafka-frames";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { selfSignedCertificate } from "./certificate.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
+import { ask, startNodes } from "./monitored-nodes.ts";
 import { startSecured } from "./secured-node.ts";
 
 const host = "127.0.0.1";
 
 /** Starts a node with TLS on all four ports, and collects its warnings. */
 async function startWithTls() {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const { cert, key } = await selfSignedCertificate();
   writeFileSync(join(directory, "node.crt"), cert);
   writeFileSync(join(directory, "node.key"), key);

@@ -4,17 +4,11 @@ import { ClusterAcl } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { findChromium } from "./e2e/find-chromium.ts";
-import {
-  ask,
-  scratch,
-  startNodes,
-  type Asked,
-  type AtEnd,
-  type MonitoredNode,
-} from "./monitored-nodes.ts";
+import { ask, startNodes, type Asked, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
 
 const PASSWORD = "correct horse";
 const ends: (() => void | Promise<void>)[] = [];
@@ -22,7 +16,7 @@ const atEnd: AtEnd = (end) => void ends.unshift(end);
 let node: MonitoredNode;
 
 beforeAll(async () => {
-  const directory = scratch(atEnd);
+  const directory = scratchDirectory(atEnd);
   const secret = await makeScramSecret(PASSWORD, { iterations: 4096 });
   const users = ["alice", "bob", "node"].map((name) => `${name} ${secret}\n`);
   writeFileSync(join(directory, "users"), users.join(""));
@@ -95,7 +89,7 @@ it("only logged-in administrators see the cluster", async () => {
 });
 
 it("the console is disabled unless it is configured", async () => {
-  const [plain] = await startNodes(1, 1, { http: { api: true } }, scratch(atEnd), atEnd);
+  const [plain] = await startNodes(1, 1, { http: { api: true } }, scratchDirectory(atEnd), atEnd);
   for (const path of ["/", "/console/", "/console/session", "/console/overview"]) {
     expect([path, (await ask(plain?.httpPort ?? 0, path)).status]).toEqual([path, 404]);
   }

@@ -11,6 +11,7 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { Etcd3 } from "etcd3";
 import { chromium, type Locator, type Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
@@ -18,7 +19,7 @@ import { z } from "zod";
 import { findStore } from "../src/stores/store.ts";
 import { expectAccessible } from "./e2e/accessibility.ts";
 import { CHROMIUM } from "./e2e/scratch-page.ts";
-import { ask, scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
+import { ask, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 // The browser is logged in as bob, who has permissions on the prefix `shop` only. All other names contain "foreign".
 
@@ -39,7 +40,7 @@ beforeAll(async () => {
   if (CHROMIUM === null) {
     return;
   }
-  const directory = scratch(atEnd);
+  const directory = scratchDirectory(atEnd);
   const secret = await makeScramSecret(PASSWORD, { iterations: 4096 });
   writeFileSync(join(directory, "users"), `root ${secret}\nbob ${secret}\n`);
   writeFileSync(join(directory, "password"), PASSWORD);

@@ -10,10 +10,11 @@ import { makeScramSecret, RpcClient, scramCredentials, type RpcError } from "@dt
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer, type RunningServer } from "../src/start-server.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
+import { ask, startNodes } from "./monitored-nodes.ts";
 
 const host = "127.0.0.1";
 const KEY = Buffer.from("/app/color").toString("base64");
@@ -22,7 +23,7 @@ const RETRY = { native: "DT_RAFT_NOT_READY", kafka: "closed" };
 
 /** Nodes with a topic that has one replica. Alice may read it and her keys, and Bob has no permissions. */
 async function startCluster(count: number = 3, settings: object = {}) {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const secret = await makeScramSecret("password", { iterations: 4096 });
   const users = ["node", "root", "alice", "bob"].map((name) => `${name} ${secret}\n`);
   writeFileSync(join(directory, "users"), users.join(""));

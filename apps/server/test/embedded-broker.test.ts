@@ -7,20 +7,21 @@ import { freePorts } from "@dt/raft/testing";
 import { certificateCredentials, Status, tokenDigest } from "@dt/rpc";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer, type RunningServer } from "../src/start-server.ts";
 import { selfSignedCertificate } from "./certificate.ts";
 import { QUICK } from "./e2e/scratch.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
+import { startNodes } from "./monitored-nodes.ts";
 import { startSecured } from "./secured-node.ts";
 
 const host = "127.0.0.1";
 const SLOW = { timeoutMs: TIMEOUT_MS };
 
 test("a server opens the directory of an embedded broker, and grows into a cluster", async () => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const dataDir = join(directory, "data-1");
   {
     await using broker = await startBroker({ dataDir });
@@ -63,7 +64,7 @@ test("a server opens the directory of an embedded broker, and grows into a clust
 });
 
 test("connect logs in with a token or a client certificate", async () => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const token = "token-of-a-program-that-sends-orders";
   const { cert, key } = await selfSignedCertificate();
   const files = { tokens: `shop ${tokenDigest(token)}\n`, "node.crt": cert, "node.key": key };

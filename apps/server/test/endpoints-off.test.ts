@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@dt/raft/testing";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
-import { scratch } from "./monitored-nodes.ts";
 
 const run = promisify(execFile);
 
@@ -27,7 +27,7 @@ await server.close();
 `;
 
 test("a node without etcd and Kafka endpoints loads and logs nothing for them, and listens on one port only", async () => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const [port = 0] = await freePorts(1);
   const file = join(directory, "node.yaml");
   const cluster = { id: "plain", members: [{ id: 1, host: "127.0.0.1", port }] };

@@ -7,17 +7,11 @@ import { ReleaseKeys } from "@dt/kv/internal";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { load } from "cloud-config-client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { selfSignedCertificate } from "./certificate.ts";
-import {
-  ask,
-  scratch,
-  startNodes,
-  type Asked,
-  type AtEnd,
-  type MonitoredNode,
-} from "./monitored-nodes.ts";
+import { ask, startNodes, type Asked, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
 import { OpenApiPage } from "./openapi-page.ts";
 
 const MAX_POLLS = 18;
@@ -31,7 +25,7 @@ let kv: KvClient;
 let acl: ClusterAcl;
 
 beforeAll(async () => {
-  const directory = scratch(atEnd);
+  const directory = scratchDirectory(atEnd);
   const users = ["root", "ann"].map(
     async (name) => `${name} ${await makeScramSecret(name, { iterations: 4096 })}\n`,
   );

@@ -3,8 +3,9 @@ import { connect, type Socket } from "node:net";
 import { treeMemory } from "@dt/kv";
 import { memoryBudget } from "@dt/rpc";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
-import { ask, scratch, startNodes, type Asked, type AtEnd } from "./monitored-nodes.ts";
+import { ask, startNodes, type Asked, type AtEnd } from "./monitored-nodes.ts";
 
 const MIB = 1 << 20;
 const BUDGET = 32 * MIB;
@@ -45,7 +46,7 @@ beforeAll(async () => {
   const treeBytes = treeMemory.limitBytes;
   atEnd(() => void (treeMemory.limitBytes = treeBytes));
   const sections = { http: { api: true }, memory: { budgetBytes: BUDGET, treeBytes: 16 * MIB } };
-  const [node] = await startNodes(1, 1, sections, scratch(atEnd), atEnd);
+  const [node] = await startNodes(1, 1, sections, scratchDirectory(atEnd), atEnd);
   port = node?.httpPort ?? 0;
   await until("a leader", async () => (await ask(port, "/readyz")).status === 200 || null);
   await ask(port, "/v1/kv/large", { method: "PUT", body: VALUE });

@@ -5,11 +5,11 @@ import { connect } from "node:net";
 import { KvClient, MAX_VALUE_BYTES } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { HTTP_REJECTIONS } from "../src/http/http-error.ts";
 import {
   ask,
-  scratch,
   startNodes,
   type Asked,
   type Asking,
@@ -40,7 +40,7 @@ async function json(method: string, path: string, asking?: Asking): Promise<unkn
 }
 
 beforeAll(async () => {
-  nodes = await startNodes(3, 3, { http: { api: true } }, scratch(atEnd), atEnd);
+  nodes = await startNodes(3, 3, { http: { api: true } }, scratchDirectory(atEnd), atEnd);
   await until("a leader", async () => ((await send("GET", "/readyz")).status === 200 ? 1 : null));
 });
 

@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import { request as sendRequest, type IncomingMessage } from "node:http";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { ask, scratch, startNodes, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
+import { ask, startNodes, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
 import { OpenApiPage } from "./openapi-page.ts";
 
 interface SentEvent {
@@ -17,7 +18,7 @@ const atEnd: AtEnd = (end) => void ends.unshift(end);
 let nodes: readonly MonitoredNode[] = [];
 
 beforeAll(async () => {
-  nodes = await startNodes(2, 2, { http: { api: true } }, scratch(atEnd), atEnd);
+  nodes = await startNodes(2, 2, { http: { api: true } }, scratchDirectory(atEnd), atEnd);
   await until("a leader", async () => ((await put("ready")) > 0 ? 1 : null));
 });
 

@@ -13,10 +13,10 @@ import {
   tokenDigest,
 } from "@dt/rpc";
 import { needsPrograms, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import {
   ask,
-  scratch,
   startNodes,
   type Asked,
   type Asking,
@@ -49,7 +49,7 @@ function basic(user: string, password: string): string {
 
 /** Two nodes with TLS and logins that have elected a leader, rejected a request and taken a snapshot. */
 beforeAll(async () => {
-  const directory = scratch(atEnd);
+  const directory = scratchDirectory(atEnd);
   const { cert, key } = await selfSignedCertificate();
   ca = cert;
   usersFile = join(directory, "users");
@@ -210,7 +210,7 @@ it("has every metric and label of the dashboard and of the alerts", () => {
 
 /** Returns the problems that promtool reports. */
 function lint(what: "metrics" | "rules", input: string): string {
-  const file = join(scratch(), "rules.yaml");
+  const file = join(scratchDirectory(), "rules.yaml");
   writeFileSync(file, input);
   const argv = what === "metrics" ? ["check", what] : ["check", what, file];
   const { status, stdout, stderr } = spawnSync("promtool", argv, { encoding: "utf8", input });

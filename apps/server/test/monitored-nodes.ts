@@ -1,10 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { request as requestPlain, type IncomingHttpHeaders } from "node:http";
 import { request as requestTls } from "node:https";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import pino, { type Logger } from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import { loadConfig } from "../src/config/load-config.ts";
@@ -28,19 +28,12 @@ interface Sections {
 /** Registers a cleanup. Cleanups run in reverse order. */
 export type AtEnd = (end: () => void | Promise<void>) => void;
 
-/** A new directory that is removed at the end. */
-export function scratch(atEnd: AtEnd = onTestFinished): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-http-"));
-  atEnd(() => rmSync(directory, { recursive: true, force: true }));
-  return directory;
-}
-
 /** Starts the first `started` of a cluster's `count` nodes in this process, each with its own HTTP port. */
 export async function startNodes(
   count: number,
   started: number = count,
   { http, endpointsOf, ...sections }: Sections = {},
-  directory: string = scratch(),
+  directory: string = scratchDirectory(),
   atEnd: AtEnd = onTestFinished,
   logger?: Logger,
 ): Promise<MonitoredNode[]> {

@@ -3,11 +3,12 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterAdmin, type GroupRow } from "../src/index.ts";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer } from "../src/start-server.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
+import { startNodes } from "./monitored-nodes.ts";
 
 type Restart = (nodeId: number) => Promise<void>;
 
@@ -29,7 +30,7 @@ function isPlaced({ voters, members, leaderId }: GroupRow): boolean {
 }
 
 async function start(): Promise<{ admin: ClusterAdmin; raft: RaftClient; restart: Restart }> {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const nodes = await startNodes(5, 5, {}, directory);
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });

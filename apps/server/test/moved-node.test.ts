@@ -5,6 +5,7 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { allocateNodeId } from "../src/bootstrap/join-cluster.ts";
@@ -13,10 +14,10 @@ import { loadConfig } from "../src/config/load-config.ts";
 import { ClusterAdmin } from "../src/index.ts";
 import { Security } from "../src/security/security.ts";
 import { startServer } from "../src/start-server.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
+import { startNodes } from "./monitored-nodes.ts";
 
 test("N13 every group finds a moved node once the cluster has its new address", async () => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const nodes = await startNodes(3, 3, {}, directory);
   const host = "127.0.0.1";
   const endpoints = nodes.map(({ port }) => ({ host, port }));
@@ -46,7 +47,7 @@ test("N13 every group finds a moved node once the cluster has its new address", 
 });
 
 test("a new node at a reused address replaces nodes that are gone, but not one that has moved", async () => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const [node] = await startNodes(1, 1, {}, directory);
   const host = "127.0.0.1";
   const raft = new RaftClient({ endpoints: [{ host, port: node?.port ?? 0 }] });

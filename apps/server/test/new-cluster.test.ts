@@ -3,10 +3,11 @@ import { MqClient } from "@dt/mq";
 import { KNOWN_LEVEL, RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { ClusterAdmin, ClusterAcl, CONFIG_GROUP_ID, TopicAdmin } from "../src/index.ts";
-import { ask, scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
+import { ask, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS, hookTimeout: TIMEOUT_MS });
 
@@ -26,7 +27,7 @@ describe.each([
       etcd: { listen: { port: ports[2 * nodeId - 2] } },
       kafka: { listen: { port: ports[2 * nodeId - 1] } },
     });
-    const nodes = await startNodes(count, started, { endpointsOf }, scratch(atEnd), atEnd);
+    const nodes = await startNodes(count, started, { endpointsOf }, scratchDirectory(atEnd), atEnd);
     const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
     raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
     atEnd(() => raft.close());

@@ -11,10 +11,11 @@ import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, RpcClient, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { startBalancer } from "./balancer.ts";
 import { selfSignedCertificate } from "./certificate.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
+import { startNodes } from "./monitored-nodes.ts";
 
 /** The members know each other as localhost. A client outside cannot resolve that name, or gets no response. */
 const OUTSIDE: Readonly<Record<string, LookupFunction>> = {
@@ -23,7 +24,7 @@ const OUTSIDE: Readonly<Record<string, LookupFunction>> = {
 };
 
 async function start(hasTls: boolean) {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const { cert, key } = await selfSignedCertificate();
   const secret = await makeScramSecret("secret", { iterations: 4096 });
   const files = {

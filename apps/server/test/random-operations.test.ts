@@ -4,11 +4,12 @@ import { RaftClient } from "@dt/raft";
 import { SimRandom } from "@dt/raft/testing";
 import { SEED, TIMEOUT_MS } from "@dt/test-kit";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../src/config/load-config.ts";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../src/index.ts";
 import { startServer } from "../src/start-server.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
+import { startNodes } from "./monitored-nodes.ts";
 
 /** Set STEPS=500 for a longer run. */
 const STEPS = Number(process.env["STEPS"] ?? 20);
@@ -57,7 +58,7 @@ class Writer {
 }
 
 test("groups are added, moved and removed in random order while nodes restart, and no call fails", async () => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const nodes = await startNodes(NODES.length, NODES.length, {}, directory);
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   const servers = new Map(nodes.map(({ server }, at) => [at + 1, server]));

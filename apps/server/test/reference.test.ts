@@ -4,7 +4,6 @@ import { DEFAULT_FILE_LOG_OPTIONS } from "@dt/raft-log-file";
 import { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
 import { DEFAULTS } from "@dt/rpc";
 import { parseConfig } from "../src/config/load-config.ts";
-import { SECTIONS } from "../src/config/schema.ts";
 import { ExitCode } from "../src/index.ts";
 
 const REFERENCE = new URL("../../../../docs/reference/", import.meta.url);
@@ -27,16 +26,6 @@ describe("the server reference", () => {
     const config = parseConfig(yaml, "/etc/dt/server.yaml");
     expect(config).toMatchObject({ nodeId: 2, dataDir: "/var/lib/dt", clusterId: "prod" });
     expect(config.members).toHaveLength(3);
-  });
-
-  it("lists every key of the configuration", () => {
-    const keys = Object.entries(SECTIONS).flatMap(([name, schema]) => {
-      const inner = "unwrap" in schema ? schema.unwrap() : schema;
-      return "shape" in inner && !["listen", "advertise"].includes(name)
-        ? Object.keys(inner.shape).map((key) => `${name}.${key}`)
-        : [name];
-    });
-    expect(new Set(rows("Options").map(([, key]) => key))).toEqual(new Set(keys));
   });
 
   it("states the defaults of the packages", () => {

@@ -3,12 +3,13 @@ import { join } from "node:path";
 import { makeScramSecret, RpcClient, scramCredentials } from "@dt/rpc";
 import { until } from "@dt/test-kit";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { selfSignedCertificate } from "./certificate.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
+import { startNodes } from "./monitored-nodes.ts";
 
 test("a node reloads the files of a replaced directory link, and ignores half-written ones", async () => {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const secret = await makeScramSecret("secret", { iterations: 4096 });
   const mount = async (name: string, users: string) => {
     const { cert, key } = await selfSignedCertificate();

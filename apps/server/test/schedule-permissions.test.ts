@@ -4,15 +4,16 @@ import { ClusterAcl } from "@dt/cluster";
 import { connect } from "@dt/mq";
 import { makeScramSecret, type RpcError } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
-import { scratch, startNodes } from "./monitored-nodes.ts";
+import { startNodes } from "./monitored-nodes.ts";
 
 const password = "correct horse";
 const TOPICS = ["managed", "own", "shared", "foreign"];
 
 /** Bob has `admin` on the topic `managed`, `write` on `own`, `read` on `shared`, and nothing on `foreign`. */
 async function start() {
-  const directory = scratch(onTestFinished);
+  const directory = scratchDirectory(onTestFinished);
   const secret = await makeScramSecret(password, { iterations: 4096 });
   writeFileSync(
     join(directory, "users"),

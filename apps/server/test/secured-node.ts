@@ -5,7 +5,8 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { until } from "@dt/test-kit";
-import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { startNodes, type AtEnd } from "./monitored-nodes.ts";
 import { selfSignedCertificate } from "./certificate.ts";
 
 /** A node with authentication, access control and an etcd or Kafka endpoint. */
@@ -27,7 +28,7 @@ export async function startSecured(
   hasTls: boolean,
   atEnd?: AtEnd,
 ): Promise<SecuredNode> {
-  const directory = scratch(atEnd);
+  const directory = scratchDirectory(atEnd);
   const names = ["node", "root", "alice", "bob"];
   const lines = await Promise.all(
     names.map(async (name) => `${name} ${await makeScramSecret(name, { iterations: 4096 })}\n`),

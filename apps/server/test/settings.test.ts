@@ -1,9 +1,9 @@
 import { KvClient, openSettings } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { CONFIG_GROUP_ID, startCluster } from "../src/index.ts";
-import { scratchDirectory } from "./e2e/scratch.ts";
 
 it("settings accept a zod schema, with its types, defaults and messages", async () => {
   const directory = scratchDirectory();

@@ -7,10 +7,11 @@ import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer } from "../src/start-server.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
+import { ask, startNodes } from "./monitored-nodes.ts";
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 const KEY = base64("/app/color");
@@ -18,7 +19,7 @@ const ALL = { native: "blue", store: "green", http: "blue", etcd: "green" };
 
 /** Three nodes with a key in the config tree and one in the etcd store, which Alice and Bob may read. */
 async function startCluster() {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const secret = await makeScramSecret("password", { iterations: 4096 });
   const users = ["root", "alice", "bob"].map((name) => `${name} ${secret}\n`);
   writeFileSync(join(directory, "users"), users.join(""));

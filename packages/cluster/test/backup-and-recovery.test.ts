@@ -1,6 +1,7 @@
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import {
   applyRecovery,
@@ -17,7 +18,6 @@ import {
   stored,
   storeFile,
 } from "./own-kinds.kit.ts";
-import { scratch } from "./scratch.ts";
 
 const MEMORY = 2;
 /** Its store has been synced, and its log compacted. */
@@ -32,7 +32,7 @@ const kinds = { stored, sqlite };
 
 /** Three nodes whose counters are all at `WRITES`. */
 async function usedCluster() {
-  const directory = scratch();
+  const directory = scratchDirectory();
   const members = await newMembers(3);
   const prefix = join(directory, "old");
   const app = await startApplication(prefix, members);

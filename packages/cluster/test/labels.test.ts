@@ -1,8 +1,8 @@
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterAdmin, failureDomains, startNode, type NodeLabels } from "../src/index.ts";
-import { scratch } from "./scratch.ts";
 
 const WAIT = { timeout: 60_000 };
 
@@ -12,7 +12,7 @@ test("labels outlast their node, follow its options, and show what a zone's loss
     host: "127.0.0.1",
     port,
   }));
-  const directory = scratch();
+  const directory = scratchDirectory();
   const start = async (nodeId: number, labels: NodeLabels) => {
     const dataDir = `${directory}/${nodeId}`;
     const node = await startNode({ clusterId: "test", nodeId, members, dataDir, ...labels });

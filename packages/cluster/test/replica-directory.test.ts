@@ -2,16 +2,16 @@ import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import type { GroupKind } from "../src/index.ts";
 import { Counter, newMembers, partsOf, SqliteCounter, startApplication } from "./own-kinds.kit.ts";
-import { scratch } from "./scratch.ts";
 
 const GROUP = { groupId: 2, kind: "watched", members: [1] };
 
 /** Runs a SQLite kind that records its starts and stops, and closes its database asynchronously. */
 async function watchedCluster(count: number = 1) {
-  const prefix = join(scratch(), "node");
+  const prefix = join(scratchDirectory(), "node");
   const members = await newMembers(count);
   const events: string[] = [];
   const counters: SqliteCounter[] = [];
@@ -129,7 +129,7 @@ test("a replica that moves away keeps its directory until the group is removed",
 test("an onStopped that may delete a store of its own is not called when the node closes", async () => {
   const { start } = await watchedCluster();
   const stopped: number[] = [];
-  const directories = [scratch(), scratch()];
+  const directories = [scratchDirectory(), scratchDirectory()];
   const own: GroupKind<number> = (groupId, _entry, node) => {
     expect({ ...node }).not.toHaveProperty("directory");
     const parts = partsOf(new SqliteCounter(directories[groupId - 2] as string));
@@ -165,7 +165,7 @@ test("an onStopped of a kind without a store or a directory is called only after
 
 test("retries reuse a state machine whose store cannot load and cannot be closed", async () => {
   const { start } = await watchedCluster();
-  const directory = scratch();
+  const directory = scratchDirectory();
   /** The state machine of each start. */
   const loads: number[] = [];
   let calls = 0;

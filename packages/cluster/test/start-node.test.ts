@@ -2,6 +2,7 @@ import { KvClient, KvStateMachine } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { memoryBudget } from "@dt/rpc";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import {
   ClusterAdmin,
@@ -10,14 +11,18 @@ import {
   type GroupKind,
   type NodeOptions,
 } from "../src/index.ts";
-import { scratch } from "./scratch.ts";
 
 const TIMEOUT_MS = 60_000;
 const host = "127.0.0.1";
 
 async function singleNode(): Promise<NodeOptions> {
   const [port = 0] = await freePorts(1);
-  return { clusterId: "test", nodeId: 1, members: [{ nodeId: 1, host, port }], dataDir: scratch() };
+  return {
+    clusterId: "test",
+    nodeId: 1,
+    members: [{ nodeId: 1, host, port }],
+    dataDir: scratchDirectory(),
+  };
 }
 
 async function start(options: NodeOptions) {
@@ -43,7 +48,7 @@ test("a node joins and replaces the first one, including in groups of a custom k
     nodeId: 2,
     members: [],
     listen: { host, port },
-    dataDir: scratch(),
+    dataDir: scratchDirectory(),
     kinds: { own: kindOn(2) },
   });
   const client = new RaftClient({ endpoints: [...first.members, second], timeoutMs: TIMEOUT_MS });
@@ -66,7 +71,9 @@ test("a node joins and replaces the first one, including in groups of a custom k
 test("a leader reaches its witness while the node's forwarded requests wait for memory", async () => {
   const members = (await freePorts(3)).map((port, at) => ({ nodeId: at + 1, host, port }));
   const nodes = await Promise.all(
-    members.map(({ nodeId }) => start({ clusterId: "test", nodeId, members, dataDir: scratch() })),
+    members.map(({ nodeId }) =>
+      start({ clusterId: "test", nodeId, members, dataDir: scratchDirectory() }),
+    ),
   );
   const client = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => client.close());

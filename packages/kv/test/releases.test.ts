@@ -1,8 +1,8 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
   KvClient,
@@ -137,8 +137,7 @@ describe("settings", () => {
   });
 
   it("from the local file report their release while the cluster is unavailable", async () => {
-    const directory = mkdtempSync(join(tmpdir(), "dt-releases-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratchDirectory();
     const options = {
       schema: SCHEMA,
       namespace: "kept",

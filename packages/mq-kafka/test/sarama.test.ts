@@ -2,12 +2,10 @@ import { execFile, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { TIMEOUT_MS } from "@dt/test-kit";
+import { GO_ENV, TIMEOUT_MS } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { startBrokers } from "./start-brokers.ts";
 
-/** Where Debian installs Go libraries. */
-const GOPATH = "/usr/share/gocode";
 const PROGRAM = fileURLToPath(new URL("../../test/sarama.go", import.meta.url));
 
 test(
@@ -15,13 +13,13 @@ test(
   { timeout: 6 * TIMEOUT_MS },
   async (context) => {
     if (
-      !existsSync(`${GOPATH}/src/github.com/Shopify/sarama`) ||
+      !existsSync(`${GO_ENV.GOPATH}/src/github.com/Shopify/sarama`) ||
       spawnSync("go", ["version"]).status !== 0
     ) {
       context.skip("needs golang-go and golang-github-shopify-sarama-dev");
     }
     const { addresses } = await startBrokers(3);
-    const env = { ...process.env, GOPATH, GO111MODULE: "off", CGO_ENABLED: "0" };
+    const env = { ...process.env, ...GO_ENV };
     // sarama derives its request versions from this setting.
     for (const version of ["0.11.0.0", "2.1.0"]) {
       const { stdout } = await promisify(execFile)("go", ["run", PROGRAM, version, ...addresses], {

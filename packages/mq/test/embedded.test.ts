@@ -1,24 +1,17 @@
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { RpcClient, RpcPool } from "@dt/rpc";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import * as z from "zod";
 import { startBroker, TopicAdmin, type EmbeddedBroker } from "../src/broker/index.ts";
 import { connect, MqClient, type MqConnection, type MqError } from "../src/index.ts";
 
 const SLOW = { timeoutMs: 60_000 };
-
-function scratch(): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-embedded-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  return directory;
-}
 
 function portOf({ endpoints }: EmbeddedBroker): number {
   return Number(endpoints.split(":")[1]);
@@ -44,7 +37,7 @@ function signalHandlers(): number[] {
 
 describe("startBroker", () => {
   test("keeps its messages, and sends no client to its previous port", async () => {
-    const dataDir = scratch();
+    const dataDir = scratchDirectory();
     const first = await startBroker({ dataDir });
     {
       await using mq = await connect(first.endpoints, SLOW);

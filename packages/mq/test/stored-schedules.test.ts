@@ -1,11 +1,9 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { startNode } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
 import { RaftError, type GroupOptions } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { QUICK, STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterEach, beforeEach, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import { addBroker, startBroker } from "../src/broker/index.ts";
 import { connect, type MqConnection, type StoredScheduleOptions } from "../src/index.ts";
@@ -22,12 +20,6 @@ const clockOf = (ms: number | null): string | null =>
 beforeEach(() => setClock("00:30"));
 afterEach(() => void vi.useRealTimers());
 
-function scratch(): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-schedules-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  return directory;
-}
-
 async function open(endpoints: Parameters<typeof connect>[0]): Promise<MqConnection> {
   const mq = await connect(endpoints, { timeoutMs: TIMEOUT_MS });
   onTestFinished(() => mq.close());
@@ -35,7 +27,7 @@ async function open(endpoints: Parameters<typeof connect>[0]): Promise<MqConnect
   return mq;
 }
 
-async function embedded(dataDir = scratch()) {
+async function embedded(dataDir = scratchDirectory()) {
   const broker = await startBroker({ dataDir });
   onTestFinished(() => broker.close());
   return { broker, mq: await open(broker.endpoints) };
@@ -53,7 +45,7 @@ async function cluster(count: number, group: GroupOptions) {
         clusterId: "test",
         nodeId,
         members,
-        dataDir: scratch(),
+        dataDir: scratchDirectory(),
         group,
         setup: addBroker,
       }),

@@ -1,7 +1,7 @@
-import { cpSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { readRecords } from "./entry-maker.ts";
 import {
@@ -19,8 +19,7 @@ test("there is a golden journal of every format version", () => {
 });
 
 test.each(VERSIONS)("flushes that are only in a %s are copied to their segments", async (name) => {
-  const path = mkdtempSync(join(tmpdir(), "golden-"));
-  onTestFinished(() => rmSync(path, { recursive: true }));
+  const path = scratchDirectory();
   cpSync(join(GOLDEN, name, "data"), path, { recursive: true });
   const identity = { clusterId: GOLDEN_CLUSTER, nodeId: GOLDEN_NODE };
   const data = await DataDirectory.open({ path, ...identity });

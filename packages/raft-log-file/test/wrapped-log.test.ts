@@ -1,8 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type EntryCursor, type RaftGroup, type RaftLog, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 
@@ -40,8 +39,7 @@ const stateMachine = {
 };
 
 test("wrappers around the logs of many busy groups see each entry before it is acknowledged", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-wrapped-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const ports = await freePorts(3);
   const members = ports.map((port, i) => ({ nodeId: i + 1, host: "127.0.0.1", port }));
   const groups: Replica[][] = Array.from({ length: GROUPS }, () => []);

@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, test } from "vitest";
 import { install, run } from "./support/install.ts";
 
 const PROGRAM = `
@@ -19,8 +19,7 @@ await server.close();
 `;
 
 test("the packed package runs with only its declared dependencies", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-rpc-installed-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = scratchDirectory();
   expect(await install("rpc", directory)).toEqual(["@dt/codec"]);
   expect(await install("codec", directory)).toEqual(["@node-rs/crc32", "protobufjs"]);
   writeFileSync(join(directory, "program.mjs"), PROGRAM);

@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { RpcServer } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
@@ -10,11 +10,7 @@ import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 
 describe("a Unix socket file", () => {
-  function scratch(): string {
-    const directory = mkdtempSync(join(tmpdir(), "dt-rpc-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-    return join(directory, "socket");
-  }
+  const socketPath = (): string => join(scratchDirectory(), "socket");
 
   /** Creates the stale socket file of a killed process. */
   async function createStaleSocket(path: string): Promise<void> {
@@ -26,7 +22,7 @@ describe("a Unix socket file", () => {
   }
 
   test("is reused if its process is dead", async () => {
-    const path = scratch();
+    const path = socketPath();
     await createStaleSocket(path);
     const { address } = await startServer({}, {}, { path });
     const client = await startClient({ address });
@@ -34,7 +30,7 @@ describe("a Unix socket file", () => {
   });
 
   test("is not reused while another server listens on it", async () => {
-    const path = scratch();
+    const path = socketPath();
     await startServer({}, {}, { path });
     const second = new RpcServer();
     expect(await failureOf(second.listen({ path }))).toMatchObject({
@@ -47,7 +43,7 @@ describe("a Unix socket file", () => {
   });
 
   test("is not removed if it is not a socket", async () => {
-    const path = scratch();
+    const path = socketPath();
     writeFileSync(path, "precious");
     const server = new RpcServer();
     expect((await failureOf(server.listen({ path }))).code).toBe("DT_RPC_LISTEN");

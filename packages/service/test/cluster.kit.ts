@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { ClusterAdmin } from "@dt/cluster";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { needs, QUICK, type Requirement, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import {
   connect,
@@ -22,12 +21,6 @@ export const NEEDS_SQLITE: Requirement = needs(
 );
 export const TIMEOUT = { timeoutMs: 60_000 };
 
-export function scratch(): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-service-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  return directory;
-}
-
 /** A logger that keeps each error as its message and its fields. */
 export function errorLog() {
   const errors: ({ message: string } & Record<string, unknown>)[] = [];
@@ -39,7 +32,7 @@ export function errorLog() {
 
 /** The nodes of a service in this process. */
 export class Cluster {
-  readonly directory = scratch();
+  readonly directory = scratchDirectory();
   readonly nodes = new Map<number, ServedReplica>();
   readonly logs = new Map<number, ReturnType<typeof errorLog>["errors"]>();
   readonly warnings = new Map<number, string[]>();

@@ -1,10 +1,11 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, importDatabase } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { Cluster, NEEDS_SQLITE, scratch } from "./cluster.kit.ts";
+import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
 
 const SOURCE = `
   CREATE TABLE orders (id INTEGER PRIMARY KEY AUTOINCREMENT, user REFERENCES users, twice AS (2 * id));
@@ -34,7 +35,7 @@ test(
   "an existing file becomes the state of every replica, and is not needed afterwards",
   NEEDS_SQLITE,
   async () => {
-    const file = join(scratch(), "old.db");
+    const file = join(scratchDirectory(), "old.db");
     const source = new (loadSqlite().DatabaseSync)(file, { returnArrays: true });
     source.exec(SOURCE);
     const expected = QUERIES.map((sql) => source.prepare(sql).all());
@@ -64,7 +65,7 @@ test(
 );
 
 test("an import names a missing file, and rejects text that it would change", NEEDS_SQLITE, () => {
-  const file = join(scratch(), "old.db");
+  const file = join(scratchDirectory(), "old.db");
   const run = () => importDatabase(file)({ run() {}, get() {} } as never);
   expect(run).toThrow(file);
   using source = new (loadSqlite().DatabaseSync)(file);

@@ -4,6 +4,7 @@ import { ClusterAdmin, restoreBackup, saveBackup } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { QUICK, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { commandOf } from "../src/definition/description.ts";
@@ -18,7 +19,7 @@ import {
 import { versionsOf } from "../src/replica/capabilities.ts";
 import { encodeJson, EntryKind } from "../src/replica/entries.ts";
 import { ShardContext } from "../src/shard/shard-context.ts";
-import { Cluster, NEEDS_SQLITE, scratch } from "./cluster.kit.ts";
+import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 
@@ -226,7 +227,7 @@ describe("state in memory", () => {
       await expect.poll(() => cluster.logOf(nodeId)).toContain("DT_SERVICE_DIVERGED");
     }
     await cluster.stopAll();
-    const file = join(scratch(), "backup");
+    const file = join(scratchDirectory(), "backup");
     const kinds = { wallet: serviceKind(withFee(5)) };
     await saveBackup(file, { dataDirs: [cluster.dataDir(3)], kinds });
     const [port = 0] = await freePorts(1);

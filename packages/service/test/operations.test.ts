@@ -19,12 +19,13 @@ import {
   scramCredentials,
 } from "@dt/rpc";
 import { QUICK, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, serviceKind } from "../src/index.ts";
 import { serviceStatus } from "../src/internal.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { Cluster, NEEDS_SQLITE, scratch, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
 import { seatsInMemory, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
 
 const SMALL_LOG = {
@@ -59,7 +60,7 @@ for (const { state, seats, requirement } of VARIANTS) {
       for (let seat = 0; seat < 25; seat++) {
         await client.book({ seat, user: "ann" });
       }
-      const file = join(scratch(), "backup");
+      const file = join(scratchDirectory(), "backup");
       if (kind === "running") {
         await saveBackup(file, {
           endpoints: [{ host: "127.0.0.1", port: cluster.nodes.get(1)!.node.port }],

@@ -5,15 +5,16 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@dt/raft/testing";
 import { needsPrograms, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, type Method, type Service } from "../src/index.ts";
-import { NEEDS_SQLITE, scratch, TIMEOUT } from "./cluster.kit.ts";
+import { NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
 
 const PROGRAM = fileURLToPath(new URL("node-process.kit.js", import.meta.url));
 
 describe("a database", NEEDS_SQLITE, () => {
   test("completes a migration and a write that outlast the election timeout, and warns of another SQLite", async () => {
-    const directory = scratch();
+    const directory = scratchDirectory();
     const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
     let printed = "";
     for (const id of ["1", "2", "3"]) {
@@ -49,7 +50,7 @@ describe("a database", NEEDS_SQLITE, () => {
       writeSync(2, "before\\n");
       store.sync();
       writeSync(2, "after\\n");`;
-    const node = [process.execPath, "--input-type=module", "-e", script, scratch()];
+    const node = [process.execPath, "--input-type=module", "-e", script, scratchDirectory()];
     const { stderr } = await promisify(execFile)("strace", [
       "-y",
       "-e",

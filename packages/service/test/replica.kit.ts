@@ -1,4 +1,5 @@
 import type { AsyncStateMachine } from "@dt/raft";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import { commandOf } from "../src/definition/description.ts";
 import { type Database, defineService, type ReplicatedService } from "../src/index.ts";
@@ -14,7 +15,7 @@ import type { Prepared, Work } from "../src/replica/effect-log.ts";
 import { DECLINED, encodeJson, EntryKind, failureOf } from "../src/replica/entries.ts";
 import { Replica } from "../src/replica/replica.ts";
 import { usesForeignKeys } from "../src/sqlite/sql-rules.ts";
-import { errorLog, scratch } from "./cluster.kit.ts";
+import { errorLog } from "./cluster.kit.ts";
 
 export const NOW = Date.UTC(2030, 0, 2, 3, 4, 5, 678);
 
@@ -23,7 +24,7 @@ export const FORMATS = ["inputs of 0.3.0", "checked inputs", "effects"] as const
 export type Format = (typeof FORMATS)[number];
 
 /** A replica to which a test applies entries, each as a batch. */
-export async function openReplica(service: ReplicatedService, directory = scratch()) {
+export async function openReplica(service: ReplicatedService, directory = scratchDirectory()) {
   const { errors, logger } = errorLog();
   const replica = new Replica(service, 0, directory, logger);
   onTestFinished(() => replica.close());
@@ -59,7 +60,7 @@ function decode(result: Buffer): unknown {
 export async function openSqlite(
   format: Format,
   migrations: ReplicatedService["migrations"],
-  directory = scratch(),
+  directory = scratchDirectory(),
 ) {
   let body: (db: Database) => unknown = () => null;
   const base = { name: "test", migrations: migrations as string[] };

@@ -1,7 +1,6 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { onTestFinished } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { checkLayers } from "../../src/layers/check-layers.ts";
 import type { ImportTable } from "../../src/layers/import-table.ts";
 import { formatViolation } from "../../src/layers/violation.ts";
@@ -39,8 +38,7 @@ export function references(paths: readonly string[]): string {
 
 /** Writes the files into a fresh folder, checks it and returns the messages. */
 export function violationsOf(files: Record<string, string>, table?: ImportTable): string[] {
-  const root = mkdtempSync(join(tmpdir(), "layers-"));
-  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  const root = scratchDirectory();
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(root, file)), { recursive: true });
     writeFileSync(join(root, file), text);

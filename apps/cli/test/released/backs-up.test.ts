@@ -3,16 +3,16 @@ import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { prepareCluster } from "@dt/server";
-import { expect, onTestFinished, test } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { SnapshotFile, writeSnapshotFile } from "@dt/cluster/internal";
 import { restore } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
 import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";
 import { unpackDirectory } from "./packed-directory.ts";
-import { sharedDirectory } from "../scratch.kit.ts";
 
 const RELEASED = fileURLToPath(new URL("../../../test/released/a21dfb20/", import.meta.url));
-const cwd = sharedDirectory();
+const cwd = scratchDirectory(afterAll);
 
 test("the directory of a killed a21dfb20 node is backed up with every service", async () => {
   unpackDirectory(readFileSync(join(RELEASED, "services.gz")), join(cwd, "old"));

@@ -19,6 +19,7 @@ import { adoptCopy, DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft
 import { freePorts } from "@dt/raft/testing";
 import { RecordingReader } from "@dt/rpc";
 import { type Cluster, prepareCluster } from "@dt/server";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { membersOf } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
@@ -30,7 +31,6 @@ import { readLevel3, ROUNDS } from "./level-3.ts";
 import { readLevel4 } from "./level-4.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
-import { scratchDirectory } from "../scratch.kit.ts";
 
 /** A folder for each version of the stored formats, named by the release or commit that wrote it: see make-data.ts. */
 const RELEASED = fileURLToPath(new URL("../../../test/released/", import.meta.url));

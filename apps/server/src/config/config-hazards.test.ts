@@ -1,15 +1,14 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { describe, expect, it } from "vitest";
 import { parseConfig } from "./load-config.ts";
 
 const HEAD = "cluster: { id: c, members: [{ id: 1, host: a, port: 1 }] }\nnode: { id: 1 }\n";
 
 describe("a dataDir that an earlier version read differently", () => {
   function withData(...paths: string[]): string {
-    const directory = mkdtempSync(join(tmpdir(), "dt-config-"));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const directory = scratchDirectory();
     for (const path of paths) {
       mkdirSync(join(directory, path), { recursive: true });
       writeFileSync(join(directory, path, "identity"), "");

@@ -5,10 +5,11 @@ import { RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { stringify } from "yaml";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
-import { QUICK, scratchDirectory } from "./scratch.ts";
+import { QUICK } from "./scratch.ts";
 import { ServerProcess } from "./server-process.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });

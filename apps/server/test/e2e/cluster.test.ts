@@ -7,6 +7,7 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { verifyLogs } from "@dt/raft-log-file";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   CONFIG_GROUP_ID,
@@ -16,7 +17,7 @@ import {
   type ClusterNode,
 } from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
-import { QUICK, scratchCluster, scratchDirectory } from "./scratch.ts";
+import { QUICK, scratchCluster } from "./scratch.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 

@@ -1,6 +1,6 @@
 import { freePorts } from "@dt/raft/testing";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
-import { scratchDirectory } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
 
 /** Simulates an installation without `@dt/console`. */

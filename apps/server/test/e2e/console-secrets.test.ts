@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret } from "@dt/rpc";
 import { needs } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
-import { scratchDirectory } from "./scratch.ts";
 import { CHROMIUM, scratchPage } from "./scratch-page.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
 

@@ -6,9 +6,10 @@ import { RaftAdmin, RaftClient, RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import pino from "pino";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
-import { QUICK, scratchCluster, scratchDirectory } from "./scratch.ts";
+import { QUICK, scratchCluster } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });

@@ -3,9 +3,9 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { startNode } from "@dt/cluster";
 import { freePorts } from "@dt/raft/testing";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import { prepareCluster, readClusterFile, startCluster } from "../../src/index.ts";
-import { scratchDirectory } from "./scratch.ts";
 
 async function linesOf(program: string, ...args: readonly unknown[]): Promise<string[]> {
   const argv = [fileURLToPath(new URL(program, import.meta.url)), ...args.map(String)];

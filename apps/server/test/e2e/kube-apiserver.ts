@@ -7,9 +7,10 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { freePorts } from "@dt/raft/testing";
 import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import { selfSignedCertificate } from "../certificate.ts";
-import { ask, scratch, type Asked } from "../monitored-nodes.ts";
+import { ask, type Asked } from "../monitored-nodes.ts";
 
 export interface KubeObject {
   readonly metadata: {
@@ -36,7 +37,7 @@ export interface KubeApi {
 
 /** Starts kube-apiserver on loopback, and resolves when it is ready. */
 export async function startKubeApi(etcdAddresses: readonly string[]): Promise<KubeApi> {
-  const cwd = scratch();
+  const cwd = scratchDirectory();
   const { cert: ca, key } = await selfSignedCertificate();
   const token = crypto.randomUUID();
   for (const [name, text] of Object.entries({

@@ -6,9 +6,10 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { NEEDS_LINUX, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ExitCode, CONFIG_GROUP_ID } from "../../src/index.ts";
-import { scratchCluster, scratchDirectory } from "./scratch.ts";
+import { scratchCluster } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
 
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });

@@ -2,7 +2,7 @@ import { execFile, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { needs, TIMEOUT_MS } from "@dt/test-kit";
-import { scratchDirectory } from "./scratch.ts";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 
 const PODS = fileURLToPath(new URL("pods.kit.js", import.meta.url));
 /** Private user, mount, network and PID namespaces. All processes in them are killed at the end. */

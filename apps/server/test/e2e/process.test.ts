@@ -5,9 +5,9 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { needs, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ClusterAdmin, ExitCode, CONFIG_GROUP_ID } from "../../src/index.ts";
-import { scratchDirectory } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
 import type { Strange } from "./strange-server.kit.ts";
 

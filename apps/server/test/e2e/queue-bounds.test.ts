@@ -3,9 +3,10 @@ import { join } from "node:path";
 import { MqClient, type Producer } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { NEEDS_LINUX, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TopicAdmin, type Cluster, type ClusterNode } from "../../src/index.ts";
-import { scratchCluster, scratchDirectory } from "./scratch.ts";
+import { scratchCluster } from "./scratch.ts";
 
 /** `DT_PARTITIONS=1000` runs the test at a larger scale, which takes several minutes. */
 const PARTITIONS = Number(process.env["DT_PARTITIONS"] ?? 20);

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { scratchDirectory } from "./scratch.ts";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 
 /**
  * Runs a history checker of `tools`, and resolves with its output. Rejects if it finds a problem. A long history takes a minute,

@@ -1,8 +1,7 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
 import { freePorts } from "@dt/raft/testing";
 import { QUICK as QUICK_TIMING, TIMEOUT_MS } from "@dt/test-kit";
+import { type AtEnd, scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, onTestFinished } from "vitest";
 import {
   prepareCluster,
@@ -14,20 +13,6 @@ import {
 
 /** Settings for tests that wait for elections. */
 export const QUICK: NodeSettings = { raft: QUICK_TIMING };
-
-/** A new directory that is removed when the test ends. */
-export function scratchDirectory(): string {
-  return directoryUntil(onTestFinished);
-}
-
-/** Registers a cleanup. Cleanups run in reverse order. */
-type AtEnd = (end: () => void | Promise<void>) => void;
-
-function directoryUntil(atEnd: AtEnd): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-e2e-"));
-  atEnd(() => rmSync(directory, { recursive: true, force: true }));
-  return directory;
-}
 
 /** Matches a log line about an internal error, or an error without a code. */
 const INTERNAL_ERROR = /"level":[56]0.*"err(?:or)?":\{(?!.*"code":"(?!DT_RAFT_INTERNAL|ERR_))/u;
@@ -63,7 +48,7 @@ async function withCleanup(
   atEnd: AtEnd,
 ): Promise<Cluster> {
   const cluster = await create({
-    directory: directoryUntil(atEnd),
+    directory: scratchDirectory(atEnd),
     settings: QUICK,
     readyTimeoutMs: TIMEOUT_MS,
     ...options,

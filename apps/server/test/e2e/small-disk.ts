@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdirSync, statfsSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
-import { scratchDirectory } from "./scratch.ts";
 
 /** Mounts a small file system until the test ends. Returns null if this user cannot create or mount one. */
 export function mountSmallDisk(kind: "tmpfs" | "btrfs", bytes: number): string | null {

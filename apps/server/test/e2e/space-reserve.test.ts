@@ -5,9 +5,10 @@ import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
-import { scratchCluster, scratchDirectory, QUICK } from "./scratch.ts";
+import { scratchCluster, QUICK } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });

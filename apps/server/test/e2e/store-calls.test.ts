@@ -1,9 +1,10 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { seededIntegers, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished } from "vitest";
 import { CONFIG_GROUP_ID, startCluster } from "../../src/index.ts";
-import { QUICK, scratchDirectory } from "./scratch.ts";
+import { QUICK } from "./scratch.ts";
 import { findDisorder, readTruth, startCalling, type Call } from "./store-calls.ts";
 
 const randomInt = seededIntegers();

@@ -1,4 +1,4 @@
-// Hot path: per write. Bench: apps/server/bench/etcd.bench.ts.
+// Hot path: per write. Bench: dt bench load etcd.
 import { KvError, type KvClient, type Txn, type TxnResult } from "@dt/kv";
 
 const MAX_TXNS = 128;

@@ -1,4 +1,4 @@
-// Hot path: per request. Bench: apps/server/bench/kafka.bench.ts.
+// Hot path: per request. Bench: dt bench load kafka.
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { asError } from "@dt/codec/internal";

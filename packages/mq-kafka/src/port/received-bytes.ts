@@ -1,4 +1,4 @@
-// Hot path: per chunk and request. Bench: apps/server/bench/kafka.bench.ts.
+// Hot path: per chunk and request. Bench: dt bench load kafka.
 import { SlabPool } from "@dt/codec";
 import { ProtocolError } from "../protocol/protocol-error.ts";
 

@@ -1,28 +1,16 @@
-import { execFile } from "node:child_process";
 import { readFile, readdir } from "node:fs/promises";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { RpcServer, anonymousAuth } from "../src/index.ts";
 
 const packageRoot = new URL("../../", import.meta.url);
-const readme = await readFile(new URL("README.md", packageRoot), "utf8");
 const reference = await readFile(new URL("../../docs/reference/errors.md", packageRoot), "utf8");
-
-test("the README example prints a greeting", async () => {
-  const source = await readFile(new URL("test/readme-example.ts", packageRoot), "utf8");
-  expect(readme.replaceAll('"dt/', '"@dt/')).toContain(`\`\`\`ts\n${source}\`\`\``);
-  const compiled = new URL("dist/test/readme-example.js", packageRoot);
-  const { stdout } = await promisify(execFile)(process.execPath, [fileURLToPath(compiled)]);
-  expect(stdout).toBe("hello world\n");
-});
 
 test("every documented code occurs in a test", async () => {
   const sources: string[] = [];
   for (const folder of ["src", "test"]) {
     const files = await readdir(new URL(folder, packageRoot), { recursive: true });
     for (const file of files.filter((name) => name.endsWith(".test.ts"))) {
-      if (!file.endsWith("readme.test.ts")) {
+      if (!file.endsWith("reference.test.ts")) {
         sources.push(await readFile(new URL(`${folder}/${file}`, packageRoot), "utf8"));
       }
     }
