@@ -1,30 +1,93 @@
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
-import { defineConfig } from "vitest/config";
+import { join, relative } from "node:path";
+import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { listTests, TIERS } from "./scripts/tiers.mjs";
+import { readManifest, root, workspaceOf, workspaces } from "./scripts/workspaces.mjs";
 
-// Tests run against the build output, which is the code that is published.
-const tests = listTests();
+// In the directory of a workspace, only its own tests run.
+const scope = workspaceOf(`${relative(root, process.cwd())}/`);
+const scopes = scope === undefined ? workspaces : [scope];
+const tests = listTests(scopes);
 
+const SETUP = ["./test-kit/src/setup.ts", "./test-kit/src/each-file.ts"];
+const GLOBAL_SETUP = "./scripts/test/global-setup.mjs";
 const FAILURE_REPORT = "./apps/server/dist/test/failure-report.kit.js";
 
-/** Starts the files in the order of the tiers' lists, so that short files end the run. */
+/** Starts the files in the order of `listTests`, so that short files end the run. */
 class ListOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const ranks = new Map(tests.map(({ path }, at) => [join(this.ctx.config.root, path), at]));
+    const ranks = new Map(tests.map(({ path }, at) => [join(root, path), at]));
     const rank = ({ moduleId }: TestSpecification): number => ranks.get(moduleId) ?? 0;
     return files.toSorted((a, b) => rank(a) - rank(b));
   }
 }
 
+/** Resolves the entry points of the workspaces to their sources. */
+function fromSource(): Plugin {
+  const sources = new Map<string, string>();
+  for (const workspace of workspaces) {
+    const { name, exports = {} } = readManifest(join(root, workspace));
+    for (const [entry, { types }] of Object.entries<{ types?: string }>(exports)) {
+      if (types !== undefined) {
+        sources.set(join(name, entry), join(root, workspace, types.replace(/dist\/(.*)\.d/, "$1")));
+      }
+    }
+  }
+  return { name: "from-source", enforce: "pre", resolveId: (id) => sources.get(id) };
+}
+
+/** Replaces a test file by an import of its build, so that Node itself loads the code that is published. */
+function fromBuild(): Plugin {
+  const builds = new Map(tests.map(({ path, built }) => [join(root, path), join(root, built)]));
+  return {
+    name: "from-build",
+    enforce: "pre",
+    load: (id) => (builds.has(id) ? `import ${JSON.stringify(builds.get(id))};` : undefined),
+  };
+}
+
+function unitProject(): TestProjectInlineConfiguration {
+  const others = tests.filter(({ path, tier }) => tier !== "unit" && !path.includes("/test/"));
+  return {
+    extends: true,
+    plugins: [fromSource()],
+    test: {
+      name: "unit",
+      // With a pattern, watch mode finds new files.
+      include: scopes.map((workspace) => `${workspace}/{src,testing}/**/*.test.ts`),
+      exclude: others.map(({ path }) => path),
+      isolate: false,
+      globalSetup: GLOBAL_SETUP,
+      setupFiles: SETUP,
+    },
+  };
+}
+
+/** Isolation is a setting of a project, so a tier has two. `--project 'e2e*'` selects both. */
+function builtProject(tier: string, isolate: boolean): TestProjectInlineConfiguration {
+  const files = tests.filter((test) => test.tier === tier && test.isIsolated === isolate);
+  return {
+    extends: true,
+    plugins: [fromBuild()],
+    test: {
+      name: isolate ? `${tier}:isolated` : tier,
+      include: files.map(({ path }) => path),
+      isolate,
+      globalSetup: GLOBAL_SETUP,
+      setupFiles: ["e2e", "interop", "stress"].includes(tier) ? [...SETUP, FAILURE_REPORT] : SETUP,
+    },
+  };
+}
+
 export default defineConfig({
+  root,
+  server: { watch: { ignored: ["**/dist/**", "**/.turbo/**"] } },
   test: {
     pool: "forks",
     // Tests often wait for processes, disks and elections, so there are more workers than cores.
-    maxWorkers: Math.ceil(1.5 * availableParallelism()),
+    maxWorkers: Math.ceil(2.5 * availableParallelism()),
     sequence: { sequencer: ListOrder },
-    setupFiles: ["./test-kit/dist/src/setup.js"],
     // These timeouts only catch hung tests. A busy machine may be ten times slower.
     testTimeout: 120_000,
     hookTimeout: 120_000,
@@ -32,17 +95,11 @@ export default defineConfig({
     // Many tests cause process warnings on purpose. They still receive the `warning` event.
     // Node 22.12 needs a flag for node:sqlite.
     execArgv: ["--no-warnings", "--experimental-sqlite"],
-    reporters: ["minimal", "./scripts/tally-reporter.mjs"],
-    projects: Object.keys(TIERS).map((name) => ({
-      extends: true,
-      test: {
-        name,
-        include: tests.filter(({ tier }) => tier === name).map(({ path }) => path),
-        isolate: name !== "unit",
-        setupFiles: ["e2e", "interop", "stress"].includes(name) ? [FAILURE_REPORT] : [],
-      },
-    })),
-    // Node itself loads the built code, unchanged; only the test files go through vitest.
-    server: { deps: { external: [/\/dist\/(?!.*\.test\.js$).*\.js$/] } },
+    reporters: ["minimal", "./scripts/test/tally-reporter.mjs"],
+    projects: Object.keys(TIERS).flatMap((tier) =>
+      tier === "unit" ? [unitProject()] : [builtProject(tier, false), builtProject(tier, true)],
+    ),
+    // Vitest can repeat a setup file for each test file only if it loads that file itself.
+    server: { deps: { external: [/\/dist\/(?!test\/failure-report\.kit).*\.js$/] } },
   },
 });

@@ -5,41 +5,25 @@ import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { chooseNode } from "./choose-node.mjs";
 import { restoreImports } from "./relative-imports.mjs";
-import { root, workspaces } from "./workspaces.mjs";
+import { root, toolEnv, workspaces } from "./workspaces.mjs";
 
-const binDir = join(root, "node_modules", ".bin");
 const stampFile = join(root, "node_modules", ".boot-stamp");
 const repeatedSignalMs = 1_000;
 
-const env = {
-  ...process.env,
-  PATH: binDir + delimiter + process.env.PATH,
-  DO_NOT_TRACK: "1",
-  DT_BOOT: "1",
-  TURBO_TELEMETRY_DISABLED: "1",
-  npm_config_loglevel: "error",
-  npm_config_update_notifier: "false",
-};
+const env = { ...toolEnv };
 
 /** A named command; the name is what a failure is reported under. */
 const step = (name, command, ...args) => ({ name, command, args });
 
-// One compiler process builds all packages faster than turbo does with one process for each.
-const build = [
-  step("gen", "pnpm", "--recursive", "--silent", "run", "gen"),
-  step("build", "tsc", "-b"),
-  step("prune", "node", "scripts/prune-build.mjs", ...workspaces),
-  step("console", "vite", "build", "apps/console", "--logLevel", "warn"),
-  step("bundle", "node", "scripts/bundle.mjs", "apps/bench", "apps/cli", "apps/server"),
-];
+const build = step("build", "node", "scripts/build.mjs");
 const layers = step("layers", "node", "tools/dist/src/layers/main.js");
 const formatting = step("format", "oxfmt", "--check");
 const docs = (...flags) => [
   step("references", "node", "tools/dist/src/references/main.js", ...flags),
-  step("site", "node", "tools/dist/src/site/main.js", ...flags),
+  step("site", "node", "tools/dist/src/site/main.js"),
 ];
 const checks = [
   layers,
@@ -55,14 +39,14 @@ const turbo = (...turboArgs) => step("turbo", "turbo", "--skip-infer", "run", ..
 const tests =
   (...tiers) =>
   (args) => [
-    ...build,
-    step("tests", "vitest", "run", ...tiers.map((tier) => `--project=${tier}`), ...args),
+    build,
+    step("tests", "vitest", "run", ...tiers.map((tier) => `--project=${tier}*`), ...args),
   ];
 
 const commands = {
-  start: (args) => [...build, step("start", "dt", "dev", "--nodes", "3", ...args)],
-  build: () => build,
-  release: () => [...build, step("release", "node", "scripts/release/main.mjs")],
+  start: (args) => [build, step("start", "dt", "dev", "--nodes", "3", ...args)],
+  build: () => [build],
+  release: () => [build, step("release", "node", "scripts/release/main.mjs")],
   // Arguments go to turbo: more tasks, or a filter. The layer check needs @dt/tools with any filter.
   check: (args) => [
     turbo("lint", "test:unit", ...args),
@@ -71,20 +55,27 @@ const commands = {
     step("lint", "oxlint", "scripts", "vitest.config.ts"),
     formatting,
   ],
-  lint: () => [...build, ...checks],
-  docs: () => [...build, ...docs()],
+  lint: () => [build, ...checks],
+  docs: () => [build, ...docs()],
   format: () => [step("format", "oxfmt")],
   publint: () => [
-    ...build,
+    build,
     ...readdirSync(join(root, "packages")).map((name) =>
       step(`publint ${name}`, "publint", "--strict", join("packages", name)),
     ),
   ],
   test: tests("unit", "integration"),
+  "test:unit": (args) => [step("tests", "vitest", "run", "--project=unit", ...args)],
+  // Arguments select files of any tier.
+  "test:watch": (args) => [
+    step("tests", "vitest", "watch", ...(args.length === 0 ? ["--project=unit"] : args)),
+  ],
   "test:e2e": tests("e2e"),
   "test:interop": tests("interop"),
   "test:stress": tests("stress"),
   "test:release": tests("release"),
+  // One pool of workers runs them, so simulations use the CPU while other tests wait.
+  "test:slow": tests("e2e", "interop", "stress", "release"),
   "test:all": tests(),
 };
 

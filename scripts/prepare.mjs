@@ -1,17 +1,17 @@
-// The root's `prepare` script, for installs from git with npm or pnpm. It builds a temporary copy, as
+// The root's `prepare` script, for installs from git with npm. It builds a temporary copy, as
 // `npm start` does, and copies the output to the paths that the root manifest exports.
+// pnpm installs the workspaces of a git dependency as it does in a checkout, and then runs `prepack`.
 import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { join, sep } from "node:path";
 import { useRelativeImports } from "./relative-imports.mjs";
-import { products, root } from "./workspaces.mjs";
+import { isInstalled, products, root } from "./workspaces.mjs";
 
-// Detect a checkout by the variable and marker file of boot.mjs. `npx dt` also runs this script,
-// possibly during a build.
+// `npx dt` also runs this script in a checkout, possibly during a build.
 const { DT_BOOT, npm_command: command, npm_config_local_prefix: project } = process.env;
 const isCheckout =
   DT_BOOT !== undefined ||
-  existsSync(join(root, "node_modules", ".boot-stamp")) ||
+  isInstalled ||
   (command === "exec" && project !== undefined && realpathSync(project) === realpathSync(root));
 if (!isCheckout && !existsSync(join(root, "packages", "rpc", "dist"))) {
   // Avoid TMPDIR: pnpm sets it to a directory under node_modules, where the compiler ignores sources.

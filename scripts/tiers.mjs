@@ -1,17 +1,23 @@
 // Assigns each test file to a tier. CONTRIBUTING.md describes the tiers.
-import { existsSync, readdirSync } from "node:fs";
-import { join, sep } from "node:path";
-import { root, workspaces } from "./workspaces.mjs";
+import { globSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "./workspaces.mjs";
 
 /**
  * The folders and files of each tier. A file is named without `.test.ts`, and the most specific entry decides.
  * Files that no entry matches are unit tests. Files start in the order of these lists, so list the slow ones first.
  */
 export const TIERS = {
-  // `npm test` runs the first two. Unit tests have no side effects, so they share worker processes.
-  unit: ["packages/raft/test/sim/", "packages/raft/test/scenario/"],
+  // `npm test` runs the first two. Only unit tests run from the source.
   integration: [
     "apps/server/test/e2e/cluster",
+    "packages/raft/test/sim/",
+    // These depend on the paths of the build.
+    "apps/server/src/http/node-view",
+    "packages/kv/src/releases/schemas/json-schema",
+    "packages/cluster/src/groups/free-files",
+    "packages/raft/src/entry/batch-memory",
+    "packages/raft/src/transport/wire/golden-messages",
     "apps/bench/test/open-loop",
     "apps/bench/test/report",
     "apps/cli/test/property/",
@@ -36,7 +42,13 @@ export const TIERS = {
     "tools/test/tiers",
     "tools/test/versions",
   ],
+  unit: [],
   e2e: [
+    "apps/server/test/e2e/replica-faults",
+    "apps/server/test/e2e/groups",
+    "apps/server/test/e2e/auto-id",
+    "apps/cli/test/zones",
+    "apps/cli/test/",
     "packages/raft/test/client/stream-processes",
     "packages/raft-log-file/test/kill",
     "packages/raft-log-file/test/lock",
@@ -69,7 +81,6 @@ export const TIERS = {
     "packages/mq/test/compaction-space",
     "packages/mq/test/job-order",
     "packages/service/test/simulate",
-    "apps/cli/test/",
     "apps/server/test/",
     "tools/test/ledger/",
   ],
@@ -140,33 +151,103 @@ export const TIERS = {
   ],
 };
 
+/**
+ * The files of these tiers share worker processes, which saves a second or two of loading for each file.
+ * The listed ones get their own process, because they change or observe its timers, warnings, memory or other global state.
+ */
+export const SHARED_EXCEPT = {
+  unit: [],
+  integration: [
+    "packages/cluster/test/start-node",
+    "packages/codec/test/property/garbage",
+    "packages/kv-etcd/test/batches",
+    "packages/kv/test/held-leases",
+    "packages/mq-kafka/test/limits",
+    "packages/mq/test/client",
+    "packages/mq/test/embedded",
+    "packages/mq/test/group-delivery",
+    "packages/mq/test/group-handover",
+    "packages/mq/test/handlers",
+    "packages/mq/test/job-retention",
+    "packages/mq/test/outage",
+    "packages/mq/test/property/batches",
+    "packages/mq/test/tracing",
+    "packages/raft-log-file/test/journal-growth",
+    "packages/raft-log-file/test/shared-journal",
+    "packages/raft-log-file/test/write-failure",
+    "packages/raft/test/client/memory-budget",
+    "packages/rpc/test/close",
+    "packages/rpc/test/malformed",
+    "packages/rpc/test/property/frames",
+    "packages/rpc/test/reconnect",
+    "packages/rpc/test/throttle",
+    "packages/rpc/test/tls",
+    "packages/rpc/test/wrong-arguments",
+    "packages/service/test/http",
+  ],
+  e2e: [
+    "apps/cli/test/one-follower",
+    "apps/server/test/etcd-reload",
+    "apps/server/test/exports",
+    "apps/server/test/http-limits",
+    "packages/mq/test/broker",
+    "packages/mq/test/job-features",
+  ],
+};
+
+/**
+ * What CI repeats on the oldest supported Node, besides the tests in `src`: TLS, compression, real disks, worker threads
+ * and a cluster of each package. Each entry is the start of a path.
+ */
+export const OLDEST_NODE = [
+  "packages/cluster/test/start-node",
+  "packages/cluster/test/readme",
+  "packages/codec/test/readme",
+  "packages/fiber/test/",
+  "packages/kv/test/kv-client",
+  "packages/kv/test/schema-thread",
+  "packages/kv-etcd/test/clients",
+  "packages/mq/test/client",
+  "packages/mq/test/embedded",
+  "packages/mq-kafka/test/requests",
+  "packages/raft/test/server/raft-server",
+  "packages/raft-log-file/test/golden",
+  "packages/raft-log-file/test/kill",
+  "packages/raft-log-file/test/lock",
+  "packages/raft-log-file/test/log-life",
+  "packages/rpc/test/compression",
+  "packages/rpc/test/examples",
+  "packages/rpc/test/tls",
+  "packages/service/test/replicated",
+];
+
 const ENTRIES = Object.entries(TIERS).flatMap(([tier, paths]) =>
-  paths.map((path) => ({ tier, prefix: path.endsWith("/") ? path : `${path}.test.js` })),
+  paths.map((path) => ({ tier, prefix: path.endsWith("/") ? path : `${path}.test.ts` })),
 );
 
 /**
- * Lists the built test files, as paths from the root, in the order in which they should start.
- * @returns {{ path: string, tier: string }[]}
+ * Lists the test files and their builds, as paths from the root, in the order in which they should start.
+ * @param {readonly string[]} workspaces
+ * @returns {{ path: string, built: string, tier: string, isIsolated: boolean }[]}
  */
-export function listTests() {
-  const tests = workspaces.flatMap(builtTestsOf).map((path) => {
-    const source = path.replace("/dist/", "/");
-    const entry = ENTRIES.filter(({ prefix }) => source.startsWith(prefix))
-      .toSorted((a, b) => b.prefix.length - a.prefix.length)
-      .at(0);
-    const rank = entry === undefined ? TIERS.unit.length - 1 : ENTRIES.indexOf(entry);
-    return { path, tier: entry?.tier ?? "unit", rank };
-  });
-  return tests.toSorted((a, b) => a.rank - b.rank);
+export function listTests(workspaces) {
+  const tests = workspaces.flatMap((workspace) =>
+    testsOf(workspace).map((file) => {
+      const path = `${workspace}/${file}`;
+      const built = `${workspace}/dist/${file.replace(/ts$/, "js")}`;
+      const entry = ENTRIES.filter(({ prefix }) => path.startsWith(prefix))
+        .toSorted((a, b) => b.prefix.length - a.prefix.length)
+        .at(0);
+      const rank = entry === undefined ? ENTRIES.length : ENTRIES.indexOf(entry);
+      const tier = entry?.tier ?? "unit";
+      const isIsolated = SHARED_EXCEPT[tier]?.includes(path.replace(".test.ts", "")) ?? true;
+      return { path, built, tier, isIsolated, rank };
+    }),
+  );
+  // Vitest keeps a worker only if the next file can share it.
+  return tests.toSorted((a, b) => b.isIsolated - a.isIsolated || a.rank - b.rank);
 }
 
-function builtTestsOf(workspace) {
-  const dist = join(workspace, "dist");
-  const files = existsSync(join(root, dist))
-    ? readdirSync(join(root, dist), { recursive: true })
-    : [];
-  return files
-    .filter((file) => file.endsWith(".test.js"))
-    .map((file) => join(dist, file).replaceAll(sep, "/"))
-    .toSorted();
+function testsOf(workspace) {
+  return globSync("{src,test,testing}/**/*.test.ts", { cwd: join(root, workspace) }).toSorted();
 }

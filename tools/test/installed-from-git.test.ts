@@ -1,10 +1,10 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { needs } from "@dt/test-kit";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { describe, expect, test, vi } from "vitest";
 import { expectBookingsSurvive } from "./bookings/bookings.kit.ts";
 import { expectServerWithAllPorts, untilPrinted } from "./start-server.kit.ts";
 import { root, userEnv as env } from "./user-machine.kit.ts";
@@ -35,10 +35,13 @@ const INSTALLERS = {
   pnpm: ["npx", "-y", `pnpm@${pnpmVersion}`, "add", "--dangerously-allow-all-builds"],
 };
 
+/** `.ci/run --full` sets the variable. */
+const TESTED: readonly (keyof typeof INSTALLERS)[] =
+  process.env["DT_FULL"] === "1" ? ["npm", "pnpm"] : ["npm"];
+
 describe("installed from git", needs("a git checkout", existsSync(join(root, ".git"))), () => {
-  test.each(["npm", "pnpm"] as const)("by %s, the command and every layer work", async (by) => {
-    const project = mkdtempSync(join(tmpdir(), "dt-installed-"));
-    onTestFinished(() => rmSync(project, { recursive: true, force: true }));
+  test.each(TESTED)("by %s, the command and every layer work", async (by) => {
+    const project = scratchDirectory();
     const run = (command: string, ...args: string[]): string =>
       execFileSync(command, args, {
         cwd: project,
@@ -89,8 +92,7 @@ describe("installed from git", needs("a git checkout", existsSync(join(root, ".g
   });
 
   test("a command in a clone that is not built yet says so, and builds nothing beside npm start", () => {
-    const clone = mkdtempSync(join(tmpdir(), "dt-clone-"));
-    onTestFinished(() => rmSync(clone, { recursive: true, force: true }));
+    const clone = scratchDirectory();
     execFileSync("git", ["clone", "--quiet", root, clone]);
     const options = { cwd: clone, encoding: "utf8", env } as const;
     const { status, stderr } = spawnSync("npx", ["dt", "kv", "get", "a"], options);

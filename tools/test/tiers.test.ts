@@ -7,8 +7,10 @@ import { expect, test } from "vitest";
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
 
-const { TIERS } = (await import(join(root, "scripts/tiers.mjs"))) as {
+const { TIERS, SHARED_EXCEPT, OLDEST_NODE } = (await import(join(root, "scripts/tiers.mjs"))) as {
   TIERS: Record<string, readonly string[]>;
+  SHARED_EXCEPT: Record<string, readonly string[]>;
+  OLDEST_NODE: readonly string[];
 };
 /** The tiers of `npm test`. */
 const FAST = ["unit", "integration"];
@@ -23,8 +25,8 @@ const listed = (
     ),
   ) as { file: string; projectName: string }[]
 ).map(({ file, projectName }) => ({
-  source: relative(root, file).replace("/dist/", "/").replace(/js$/u, "ts"),
-  tier: projectName,
+  source: relative(root, file),
+  tier: projectName.replace(":isolated", ""),
 }));
 const fast = listed.filter(({ tier }) => FAST.includes(tier)).map(({ source }) => source);
 
@@ -43,11 +45,21 @@ test("each entry of a tier exists and is listed once", () => {
   expect(entries).toEqual([...new Set(entries)]);
 });
 
+test("each isolated file is in its tier, and each file for the oldest Node exists", () => {
+  for (const [tier, files] of Object.entries(SHARED_EXCEPT)) {
+    files.forEach((file) => expect(listed).toContainEqual({ source: `${file}.test.ts`, tier }));
+  }
+  const isUsed = (prefix: string): boolean =>
+    listed.some(({ source }) => source.startsWith(prefix));
+  expect(OLDEST_NODE.filter((prefix) => !isUsed(prefix))).toEqual([]);
+});
+
 test.each(Object.keys(TIERS).filter((tier) => !FAST.includes(tier)))(
   "the tier %s has a command, which CI runs and CONTRIBUTING.md describes",
   (tier) => {
     expect(JSON.parse(read("package.json")).scripts).toHaveProperty([`test:${tier}`]);
-    expect(read(".ci/run")).toContain(`npm run --silent test:${tier}`);
+    expect(read("scripts/boot.mjs")).toMatch(new RegExp(`"test:slow": tests\\(.*"${tier}"`, "u"));
+    expect(read(".ci/run")).toContain("npm run --silent test:slow");
     expect(read("CONTRIBUTING.md")).toContain(`\`npm run test:${tier}\``);
   },
 );

@@ -1,5 +1,5 @@
 // Builds the manual and the API reference of the repository in the current directory as one site, in site/.
-// It fails on a broken link, and on a public name without a doc comment. With --check, it writes nothing and ignores anchors.
+// It fails on a broken link, and on a public name without a doc comment.
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Application, FileRegistry, OptionDefaults } from "typedoc";
@@ -43,8 +43,6 @@ for (const name of undocumentedNames(project)) {
   app.logger.error(`${name} needs a doc comment`);
 }
 new Manual(app, project, root).add();
-if (!process.argv.includes("--check")) {
-  await app.generateDocs(project, join(root, "site"));
-  brokenLinks(join(root, "site")).forEach((problem) => app.logger.error(problem));
-}
+await app.generateDocs(project, join(root, "site"));
+brokenLinks(join(root, "site")).forEach((problem) => app.logger.error(problem));
 process.exitCode = app.logger.hasErrors() ? 1 : 0;

@@ -1,8 +1,15 @@
 import { writeFileSync } from "node:fs";
+import { basename, relative } from "node:path";
+import { cpuMs } from "../../test-kit/src/cpu-time.ts";
+import { root, workspaceOf } from "../workspaces.mjs";
+
+const SLOWEST_FILES = Number(process.env.DT_SLOWEST_FILES ?? 20);
+
+const seconds = (ms) => `${(ms / 1000).toFixed(0).padStart(4)} s`;
 
 /**
- * Vitest reporter that prints a line when a workspace has finished. At the end it names each skipped test with its
- * reason and each failure with its error, and prints `N passed, N failed`.
+ * Vitest reporter that prints a line when a workspace has finished. At the end it prints the slowest files, the CPU time,
+ * each skipped test with its reason, each failure with its error, and `N passed, N failed`.
  *
  * A test file that fails without a failed test (an import error, a failing hook) counts as one failure, as does each
  * error outside a test. So does a test that is skipped without a reason. If DT_TALLY_FILE is set, the totals go to that
@@ -12,6 +19,7 @@ export default class TallyReporter {
   #vitest;
   /** For each workspace: the files that have not finished, and the totals of the others. */
   #workspaces = new Map();
+  #times = [];
   #skipped = [];
   #failures = [];
   #errors = 0;
@@ -23,6 +31,7 @@ export default class TallyReporter {
 
   onTestRunStart(specifications) {
     this.#workspaces.clear();
+    this.#times = [];
     this.#skipped = [];
     this.#failures = [];
     for (const { moduleId } of specifications) {
@@ -37,7 +46,7 @@ export default class TallyReporter {
     const name = this.#workspaceOf(module.moduleId);
     const totals = this.#workspaces.get(name);
     const hasFailed = module.state() === "failed";
-    const file = module.relativeModuleId.replace("/dist/", "/").replace(/js$/, "ts");
+    const file = module.relativeModuleId;
     let failed = 0;
     for (const test of module.children.allTests()) {
       const { state, errors, note = test.meta().skipReason } = test.result();
@@ -61,13 +70,16 @@ export default class TallyReporter {
       this.#addFailure(file, suites.flatMap((suite) => suite.errors())[0]);
     }
     totals.failed += failed;
-    totals.ms += module.diagnostic().duration;
+    const { collectDuration, duration } = module.diagnostic();
+    const ms = collectDuration + duration;
+    this.#times.push({ file, ms, usedMs: module.meta().cpuMs ?? 0 });
+    totals.ms += ms;
     totals.files -= 1;
     if (totals.files === 0) {
       const columns = [
         name.padEnd(24),
         `${String(totals.passed).padStart(5)} passed`,
-        `${(totals.ms / 1000).toFixed(0).padStart(4)} s`,
+        seconds(totals.ms),
         totals.failed > 0 ? `${totals.failed} FAILED` : "",
       ];
       process.stdout.write(`${columns.join(" ").trimEnd()}\n`);
@@ -83,20 +95,32 @@ export default class TallyReporter {
 
   /** A failure takes one line, so that the end of a long log has all of them. */
   #addFailure(name, error) {
-    const position = /[\w.-]+\.test\.[jt]s:\d+/.exec(error?.stack ?? "")?.[0] ?? "no position";
+    const frame = error?.stacks?.find(({ file }) => /\.test\.[jt]s$/.test(file));
+    const position = frame === undefined ? "no position" : `${basename(frame.file)}:${frame.line}`;
     const message = String(error?.message).replaceAll(/\s+/g, " ").slice(0, 500);
     this.#failures.push(`${name} (${position}): ${message}`);
   }
 
   #workspaceOf(moduleId) {
-    return moduleId.slice(this.#vitest.config.root.length + 1).split("/dist/")[0];
+    return workspaceOf(relative(root, moduleId));
+  }
+
+  #printTimes() {
+    const slowest = this.#times.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILES);
+    for (const { file, ms, usedMs } of slowest.filter((each) => each.ms >= 1000)) {
+      process.stdout.write(`${seconds(ms)}, CPU ${seconds(usedMs)}  ${file}\n`);
+    }
+    process.stdout.write(`${seconds(performance.now())}, CPU ${seconds(cpuMs())}  in total\n`);
   }
 
   #printTotals() {
+    this.#printTimes();
     this.#skipped.forEach((test) => process.stdout.write(`skipped: ${test}\n`));
     this.#failures.forEach((failure) => process.stdout.write(`failed: ${failure}\n`));
     const sum = (key) => [...this.#workspaces.values()].reduce((all, each) => all + each[key], 0);
-    const line = `${sum("passed")} passed, ${sum("failed") + this.#errors} failed\n`;
+    // A run also fails if its build does, or if it finds no test.
+    const failed = Math.max(sum("failed") + this.#errors, process.exitCode ? 1 : 0);
+    const line = `${sum("passed")} passed, ${failed} failed\n`;
     const file = process.env.DT_TALLY_FILE;
     if (file === undefined) {
       process.stdout.write(line);
