@@ -46,6 +46,8 @@ const ENTRY = z
     state: z.enum(["wanted", "removed"]),
     /** Distinguishes groups that had the same id. A later one has a higher number. */
     incarnation: z.int().min(1),
+    /** The term in which a group starts if it replaces one whose data is lost. */
+    firstTerm: z.int().min(1).optional(),
     /** The previous incarnation, which was removed. */
     previous: z.int().min(1).optional(),
   })

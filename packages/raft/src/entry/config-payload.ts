@@ -39,6 +39,11 @@ export interface ConfigPayload {
   readonly isAbort: boolean;
   /** The voters that are witnesses and have no log or address. Default none. */
   readonly witnesses?: readonly number[];
+  /**
+   * The history that began when the members were last forced or restored. Nodes that it left out are in terms below `term`.
+   * `startMs` is the time, and orders histories.
+   */
+  readonly history?: { readonly term: number; readonly startMs: number } | undefined;
 }
 
 /** Encodes a configuration as the payload of a CONFIG entry. */
@@ -55,11 +60,13 @@ export function encodeConfigPayload(config: ConfigPayload): Buffer {
     removed: [...config.removed],
     isAbort: config.isAbort,
     witnesses: [...(config.witnesses ?? [])],
+    history: config.history,
   });
   return Buffer.from(writer.buf.subarray(0, writer.pos));
 }
 
 /** Decodes the payload of a CONFIG entry. Throws a `CodecError` if it is invalid. */
 export function decodeConfigPayload(payload: Buffer): ConfigPayload {
-  return decodeMessage(Wire, payload, 0, payload.length);
+  const { history, ...config } = decodeMessage(Wire, payload, 0, payload.length);
+  return history === undefined ? config : { ...config, history };
 }

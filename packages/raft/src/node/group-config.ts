@@ -55,6 +55,8 @@ export interface BaseGroupConfig<R> extends GroupHooks {
   readonly storeRun?: StoreRun | undefined;
   /** See `ServedGroup.firstLeader`. */
   readonly firstLeader?: NodeId | undefined;
+  /** See `ServedGroup.firstTerm`. @internal */
+  readonly firstTerm?: number | undefined;
   /** See `ServedGroup.assumedLevel`. */
   readonly assumedLevel?: number | undefined;
   readonly options: ResolvedGroupOptions;

@@ -88,7 +88,12 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   static #make<R>(given: GroupConfig<R>, deps: GroupDeps, opened: OpenedState): RaftGroup<R> {
-    const { state, snapshot, end } = opened;
+    const { snapshot, end } = opened;
+    const { firstTerm: term = 0 } = given;
+    const state =
+      opened.state.lastIndex === 0 && opened.state.hardState.term < term
+        ? { ...opened.state, hardState: { term, vote: 0, commitIndex: 0 } }
+        : opened.state;
     const options = new LiveOptions(given.options);
     const config = { ...given, options: options.current };
     const { nodeId: witness } = config.witness ?? {};

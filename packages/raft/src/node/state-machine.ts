@@ -3,6 +3,7 @@ import type { StateStore } from "./store/state-store.ts";
 import type { RaftError } from "../errors.ts";
 import type { EntryCursor } from "./pipeline/entry-cursor.ts";
 import type { SessionKey } from "../entry/session-prefix.ts";
+import type { HistoryStart } from "../entry/history.ts";
 
 /**
  * The application state that a group replicates. Every replica applies the same entries in the same order and must
@@ -17,6 +18,13 @@ export interface StateMachine<R = unknown> {
    * only during the call. An exception stops the group, because replicas would otherwise diverge.
    */
   applyBatch(entries: EntryCursor, results: R[]): void;
+
+  /**
+   * Called on every replica before the first entry of a new history. Clients may hold results of entries that were discarded.
+   * Not called for an `AsyncStateMachine`.
+   * @internal
+   */
+  startHistory?(start: HistoryStart): void;
 
   /** Whether `applyBatch` may call `entries.yieldTurn`. Read once. Default false. @internal */
   readonly yieldsTurns?: boolean;

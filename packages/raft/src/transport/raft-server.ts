@@ -298,6 +298,7 @@ export class RaftServer {
         witness: served.witness,
         storeRun: this.#storeRun(),
         firstLeader: served.firstLeader,
+        firstTerm: served.firstTerm,
         assumedLevel: served.assumedLevel,
         options,
         seed: randomInt(1, 2 ** 31),

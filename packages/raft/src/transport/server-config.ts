@@ -57,6 +57,8 @@ export interface ServedGroup<R> extends GroupHooks {
    * and its level rises when all members have responded.
    */
   readonly assumedLevel?: number | undefined;
+  /** The lowest term of a replica without entries. A group that replaces a lost one starts a new history with it. @internal */
+  readonly firstTerm?: number | undefined;
   /** Called before a client's change of the members starts. The result receives the work. @internal */
   readonly onMemberChange?: MemberChangeHook | undefined;
   /** Called once if the group stops because its log or state machine failed. */

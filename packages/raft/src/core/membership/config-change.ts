@@ -158,6 +158,7 @@ function endJoint(s: CoreState, action: "commit" | "abort"): number {
     removed: [...new Set([...active.removed, ...gone])].filter((id) => !stays(id)),
     isAbort: !isCommit,
     witnesses: (active.witnesses ?? []).filter(stays),
+    history: active.history,
   });
 }
 

@@ -333,6 +333,9 @@ export class ApplyStage<R> {
     const cursor = this.#cursor;
     let batch = whole;
     try {
+      if (this.#suspended === null) {
+        this.kinds.onBatch(whole, this.appliedTerm, cursor.level);
+      }
       do {
         void this.#stateMachine.applyBatch(cursor, results);
       } while (this.#resumes(results));

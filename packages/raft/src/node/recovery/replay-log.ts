@@ -57,11 +57,13 @@ export async function replayLog<R>(replica: StoredReplica<R>): Promise<SnapshotM
   const sessions = keepsResults(stateMachine)
     ? new SessionStage(table, stateMachine, groupId)
     : null;
-  const cursor = new EntryCursor(sessions, new KindCheck(groupId, stateMachine, sessions));
+  const kinds = new KindCheck(groupId, stateMachine, sessions);
+  const cursor = new EntryCursor(sessions, kinds);
   cursor.startAt(level);
   let { index, term, chain, timestampMs } = snapshot ?? START;
   for await (const batch of intactBatches(log, index + 1, state)) {
     const results: R[] = [];
+    kinds.onBatch(batch, term, cursor.level);
     cursor.reset(batch);
     do {
       stateMachine.applyBatch(cursor, results);
