@@ -17,6 +17,7 @@ import { StopRequest, type StopCause } from "./process/stop-request.ts";
 import { endingSoon } from "./security/certificate-validity.ts";
 import { Security } from "./security/security.ts";
 import { startServer, type ServerDeps } from "./start-server.ts";
+import { errorCodeOf } from "@dt/codec/internal";
 
 /**
  * Runs a server with the arguments of `dt server`, and resolves with its exit code. Nothing is left running
@@ -138,8 +139,23 @@ async function serveUntilStopped(
       throw error;
     }
   }
-  const onGroupFailed = (error: RaftError): void => stop.request({ kind: "group", error });
-  const server = await startServer(config, logger, onGroupFailed, deps);
+  const rejoins = given.nodeId === 0 && config.rejoins === true;
+  const restarting = Promise.withResolvers<null>();
+  const restart = (): void => {
+    stopping.abort();
+    restarting.resolve(null);
+  };
+  const onGroupFailed = (error: RaftError): void =>
+    rejoins && isAbandoned(error) ? restart() : stop.request({ kind: "group", error });
+  const server = await startServer(config, logger, onGroupFailed, deps).catch((error: unknown) =>
+    rejoins && error instanceof ServerError && isAbandoned(error.cause)
+      ? null
+      : Promise.reject(error),
+  );
+  if (server === null) {
+    await setAside(config, logger, deps.fileSystem);
+    return serveUntilStopped(given, rootLogger, stop, reload, deps);
+  }
   const { dataDir, members } = config;
   const listen = formatAddress({ host: config.listen.host, port: server.port });
   logger.info({ listen, dataDir, members: members.length }, "serving");
@@ -149,7 +165,7 @@ async function serveUntilStopped(
     const security = new Security(config.security);
     const way = { ...config, members: given.members };
     const isRemoved =
-      config.rejoins === true &&
+      rejoins &&
       (await wasRemoved(way, security, logger, stopping.signal).catch((error: unknown) =>
         stopping.signal.aborted ? false : Promise.reject(error),
       ));
@@ -163,7 +179,11 @@ async function serveUntilStopped(
     }
   }
 
-  const cause = await stop.cause;
+  const cause = await Promise.race([stop.cause, restarting.promise]);
+  if (cause === null) {
+    await server.close();
+    return serveUntilStopped(given, rootLogger, stop, reload, deps);
+  }
   logger.info(describeCause(cause), "stopping");
   try {
     await server.close();
@@ -176,6 +196,10 @@ async function serveUntilStopped(
   }
   logger.info({}, "stopped");
   return cause.kind === "group" ? ExitCode.group : ExitCode.ok;
+}
+
+function isAbandoned(error: unknown): boolean {
+  return errorCodeOf(error) === "DT_RAFT_ABANDONED";
 }
 
 function describeCause(cause: StopCause): object {

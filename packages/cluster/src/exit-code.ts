@@ -7,12 +7,12 @@ export const ExitCode = {
   /** Invalid arguments or configuration. Fix the problems listed on standard error. */
   config: 2,
   /**
-   * The data directory is in use, belongs to another node or cluster, or cannot be opened. It was not
+   * The data directory is in use, belongs to another node or cluster, is abandoned, or cannot be opened. It was not
    * modified. Check `dataDir` and `node.id`, or stop the other process.
    */
   dataDirectory: 3,
   /**
-   * The config group's log is corrupt, or failed at runtime. A restart is safe and preserves the corrupt
+   * The config group's log is corrupt, or failed at runtime, or a recovery has abandoned the node. A restart is safe and preserves the corrupt
    * file. Check the log with `dt log repair`.
    */
   group: 4,

@@ -1,5 +1,6 @@
 // Hot path: per applied entry. Bench: bench/store.bench.ts. No closures, no promises, no views.
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
+import { NEW_HISTORY_LEVEL, type HistoryStart } from "@dt/raft/internal";
 import { scheduler } from "@dt/rpc/internal";
 import {
   DIRECTORY_KINDS,
@@ -14,6 +15,7 @@ import { TreeRestore } from "./snapshot/tree-restore.ts";
 import { TreeSnapshot } from "./snapshot/tree-snapshot.ts";
 import { digestTrees } from "./store/digest.ts";
 import { FLAT_KEYS } from "./store/key-rules.ts";
+import { startNewHistory } from "./store/new-history.ts";
 import { MAX_NODES, Tree } from "./store/tree.ts";
 import { complete, LONGEST_SLICE, SLICE_COST, SLICE_WORK, type Job } from "./store/work.ts";
 import { isJob, TreeWriter, type Applying, type KvResult } from "./apply/tree-writer.ts";
@@ -161,6 +163,13 @@ export class KvStateMachine implements StateMachine<KvResult> {
       ) {
         entries.yieldTurn();
       }
+    }
+  }
+
+  /** @internal */
+  startHistory({ level, timestampMs }: HistoryStart): void {
+    if (level >= NEW_HISTORY_LEVEL) {
+      startNewHistory([this.tree, this.directory], timestampMs);
     }
   }
 

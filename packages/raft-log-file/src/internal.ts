@@ -2,3 +2,4 @@
 export { openReadOnly, requireIdentity, type ReadOnlyView } from "./inspect/read-only-view.ts";
 export { restoreStatus } from "./inspect/restore-status.ts";
 export { isOutOfFiles } from "./log-error.ts";
+export { startHistory } from "./inspect/start-history.ts";

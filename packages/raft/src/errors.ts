@@ -21,7 +21,7 @@ export interface LeaderHint {
  * - `DT_RAFT_MEMBER_IDENTITY`: `isMember` rejected the peer. Fix its credentials, or `isMember`.
  * - `DT_RAFT_WRONG_STORE`: The member has a different data directory, or an old copy. Give it a new id and
  *   an empty directory.
- * - `DT_RAFT_WRONG_HISTORY`: The member's data predates a restore, or comes from a different restore. Give
+ * - `DT_RAFT_WRONG_HISTORY`: The member's data predates a recovery or a restore, or comes from a different restore. Give
  *   it a new id and an empty directory.
  * - `DT_RAFT_NEW_HISTORY`: A new member is recording which restore it belongs to. Wait.
  * - `DT_RAFT_UNKNOWN_MEMBER`: A peer that is not a member requested log entries. Fix the peer.
@@ -74,6 +74,16 @@ export type RaftFault =
    * Remedy: Use another node.
    */
   | { readonly code: "DT_RAFT_GROUP_STOPPED"; readonly groupId: number; readonly taken: boolean }
+  /**
+   * The cluster was recovered without this node, as node `peerId` has reported. The node has stopped and keeps its data.
+   * Remedy: Add the machine with a new id and an empty data directory.
+   */
+  | {
+      readonly code: "DT_RAFT_ABANDONED";
+      readonly nodeId: NodeId;
+      readonly peerId: NodeId;
+      readonly startMs: number;
+    }
   /**
    * The log failed permanently, and the group has stopped. The request may have been executed.
    * Remedy: Repair the disk, and restart.
@@ -382,6 +392,8 @@ function describe(fault: RaftFault): string {
         : "the disk is full; this write was rejected";
     case "DT_RAFT_GROUP_STOPPED":
       return `group ${fault.groupId} is stopped`;
+    case "DT_RAFT_ABANDONED":
+      return `node ${fault.peerId} reports that the cluster was recovered without node ${fault.nodeId} at ${new Date(fault.startMs).toISOString()}; add this machine with a new id and an empty data directory`;
     case "DT_RAFT_LOG_FAILED":
       return `the log of group ${fault.groupId} failed; the group is stopped`;
     case "DT_RAFT_LOG_DAMAGED":

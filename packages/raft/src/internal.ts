@@ -3,4 +3,9 @@ export { CONNECT_DEFAULTS, openWithClient, whenConnected } from "./client/connec
 export { canReplay, loadStore, replayLog } from "./node/recovery/replay-log.ts";
 export { nameCommands } from "./transport/wire/command-names.ts";
 export { pooledBytes } from "./entry/batch-memory.ts";
-export { historyTerm, NEW_HISTORY_LEVEL, startsHistory, type HistoryStart } from "./entry/history.ts";
+export {
+  historyTerm,
+  NEW_HISTORY_LEVEL,
+  startsHistory,
+  type HistoryStart,
+} from "./core/history.ts";

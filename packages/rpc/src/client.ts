@@ -24,6 +24,7 @@ import { requestChain, type RequestChain } from "./interceptor/request-chain.ts"
 import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
 import { CALLBACK, checker } from "./util/option-check.ts";
 import {
+  announcing,
   describeAddress,
   resolveClientOptions,
   type ClientOptions,
@@ -54,6 +55,8 @@ export interface ClientDeps {
   readonly random?: () => number;
   /** The counters to update. Several clients may share them. Default: new counters. */
   readonly counters?: Counters;
+  /** Returns further capabilities for each handshake. @internal */
+  readonly capabilities?: () => readonly string[];
   /** Returns a client whose server can relay a tunnel. Not used once the address has been reached directly. @internal */
   readonly gateway?: () => RpcClient | undefined;
 }
@@ -277,7 +280,7 @@ export class RpcClient extends Caller {
 
   #attempt(): void {
     const deps: DialDeps = {
-      options: this.#options,
+      options: announcing(this.#options, ...(this.#given[1].capabilities?.() ?? [])),
       onHandshake: this.#onHandshake,
       secureContext: this.#secureContext,
       onDone: (socket, peer) => this.#onPeer(socket, peer),

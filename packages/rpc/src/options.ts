@@ -335,3 +335,17 @@ export function describeAddress(address: Address): string {
   const { host, port } = address;
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
+
+/** Returns the options with further capabilities for one handshake. */
+export function announcing<T extends ResolvedConnectionOptions>(
+  options: T,
+  ...capabilities: readonly string[]
+): T {
+  const { identity } = options;
+  return capabilities.length === 0
+    ? options
+    : {
+        ...options,
+        identity: { ...identity, capabilities: [...identity.capabilities, ...capabilities] },
+      };
+}

@@ -45,6 +45,8 @@ export interface ServerDeps {
    * stops reading from them. Default: none.
    */
   readonly isThrottled?: (peer: PeerInfo) => boolean;
+  /** Returns further capabilities for each handshake. @internal */
+  readonly capabilities?: () => readonly string[];
   /** Returns the server with this address if clients may have a tunnel to it. @internal */
   readonly tunnelTarget?: (address: string) => HostPort | undefined;
 }
@@ -103,6 +105,7 @@ export class RpcServer {
     this.#acceptor = new Acceptor({
       options: this.#options,
       onHandshake: deps.onHandshake ?? acceptEveryone,
+      capabilities: deps.capabilities,
       onPeer: (socket, peer) => this.#onPeer(socket, peer),
       onFailed: (error, address) => this.#onFailed(error, address),
     });

@@ -135,8 +135,14 @@ async function* renewParts(
   }
 }
 
-function distanceOf({ highestRevision, lowestRevision }: TreeSurvey, historyId: Buffer): number {
-  return firstRevision(historyId, highestRevision) - lowestRevision;
+/** Keys from before a recovery are further behind than this. Moving them past all revisions would soon exceed 2^53. */
+const MAX_REVISION_SPAN = 1e12;
+
+function distanceOf(tree: TreeSurvey, historyId: Buffer): number {
+  const { revision, directory, highestRevision, lowestRevision } = tree;
+  const isRecovered = highestRevision - lowestRevision > MAX_REVISION_SPAN;
+  const lowest = isRecovered ? Math.min(revision, directory.revision) : lowestRevision;
+  return firstRevision(historyId, highestRevision) - lowest;
 }
 
 /** The first node creates the history id and the others must pass it, so that two restores cannot be mixed. */

@@ -42,7 +42,7 @@ export class GroupRecords {
     const records = new Map<number, GroupRecord>();
     for (let at = 0; at < others.length; at += WIDTH) {
       const some = others.slice(at, at + WIDTH);
-      const found = await Promise.all(some.map((id) => this.#readOne(id)));
+      const found = await Promise.all(some.map((id) => this.readOne(id)));
       found.forEach((record, i) => {
         if (record !== null) {
           records.set(some[i] as number, record);
@@ -70,7 +70,7 @@ export class GroupRecords {
     await this.#fileSystem.syncDirectory(join(this.#data.path, String(groupId)));
   }
 
-  async #readOne(groupId: number): Promise<GroupRecord | null> {
+  async readOne(groupId: number): Promise<GroupRecord | null> {
     const text = await readText(this.#fileSystem, this.#file(groupId));
     return text === null ? null : parse(groupId, text);
   }

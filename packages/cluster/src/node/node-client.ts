@@ -28,7 +28,7 @@ export function onBehalfOf({ capabilities }: PeerInfo): { user: string; address:
 export type NodeCredentials = Pick<ClientOptions, "tls" | "auth">;
 
 /** The cluster membership as this node knows it, even without a leader. */
-export type KnownMembers = Pick<Configuration, "members" | "voters">;
+export type KnownMembers = Pick<Configuration, "members" | "voters" | "history">;
 
 /**
  * Calls the cluster with this node's credentials, on behalf of callers that have no client of their
@@ -154,6 +154,7 @@ export class NodeClient {
       ...this.#credentials(),
       identity: { role: ENDPOINTS_ROLE, capabilities: this.#capabilities },
     };
-    return new RaftClient({ endpoints, timeoutMs: CALL_MS, rpc });
+    const historyStartMs = (): number => this.known.history?.startMs ?? 0;
+    return new RaftClient({ endpoints, timeoutMs: CALL_MS, rpc, historyStartMs });
   }
 }

@@ -74,7 +74,10 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly security?: ClusterSecurity | undefined;
   /** By default, `startNode` logs nothing, and `serve` of `dt/service` prints warnings and errors. */
   readonly logger?: NodeLogger | undefined;
-  /** Called if the config group fails on this node. Close the node and start it again. Default: the error is logged. */
+  /**
+   * Called if the config group fails on this node. Close the node and start it again. After DT_RAFT_ABANDONED, the node has stopped
+   * serving and cannot start again. Default: the error is logged.
+   */
   readonly onFailed?: ((error: RaftError) => void) | undefined;
   /** Called before any log is read, which can take long. Start health probes here. */
   readonly beforeOpen?: ((node: StartingNode) => void | Promise<void>) | undefined;

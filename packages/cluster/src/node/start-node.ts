@@ -8,6 +8,7 @@ import {
   resolveGroupOptions,
   type Logger,
   type Member,
+  type RaftError,
 } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, resolveFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
@@ -45,7 +46,7 @@ import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { addWitnessService } from "../witness/witness-service.ts";
 import { Announcer } from "../zones/announcer.ts";
 import { encodeNodeEntry, labelsOf } from "../zones/labels.ts";
-import { readAbandoned } from "./abandoned-nodes.ts";
+import { assertNotAbandoned, readAbandoned, recordOwnAbandonment } from "./abandoned-nodes.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import { Drain } from "./drain.ts";
 import { groupOptionsOn } from "./group-limits.ts";
@@ -94,7 +95,12 @@ export async function startNode<S = undefined>(
   );
   logRecoveredDamage(settings.logger, directory.recovered);
   let host: NodeHost | null = null;
+  const checkAbandonment = (): Promise<void> =>
+    startStep(ExitCode.dataDirectory, "cannot use the data directory", () =>
+      assertNotAbandoned(directory.path),
+    );
   try {
+    await checkAbandonment();
     const created = await startStep(
       ExitCode.config,
       INVALID_OPTIONS,
@@ -106,7 +112,13 @@ export async function startNode<S = undefined>(
       created.openConfigGroup(),
     );
     const services = options.setup?.(node) as S;
-    const port = await host.serve();
+    let port: number;
+    try {
+      port = await host.serve();
+    } finally {
+      // The node may have met a survivor while its groups opened.
+      await checkAbandonment();
+    }
     const close = (): Promise<void> => created.close();
     return { ...node, port, services, close, [Symbol.asyncDispose]: close };
   } catch (error) {
@@ -172,6 +184,7 @@ class NodeHost {
   #storedAcl: StoredAcl | null = null;
   #audit: AuditTrail | null = null;
   #closing: Promise<void> | null = null;
+  #isAbandoned = false;
 
   constructor(settings: Settings, directory: DataDirectory, deps: NodeDeps) {
     const { identity, security, logger, rpc, kinds } = settings;
@@ -186,6 +199,7 @@ class NodeHost {
         zone: settings.labels.zone,
         leaderPriority: (id, groupId) => this.#metadata?.leaderPriority(id, groupId) ?? 0,
         stores: directory.peers,
+        cluster: { groupId: CONFIG_GROUP_ID, onAbandoned: (error) => this.#onAbandoned(error) },
         rpcServer: {
           ...rpc,
           ...security.serverOptions,
@@ -384,6 +398,26 @@ class NodeHost {
     const port = await startStep(ExitCode.listen, action, () => this.node.raft.listen());
     this.#storedAcl?.onListening();
     return port;
+  }
+
+  /** Stops serving at once, whatever `onFailed` does. */
+  #onAbandoned(error: RaftError): void {
+    const { logger, onFailed } = this.#settings;
+    if (this.#isAbandoned) {
+      return;
+    }
+    this.#isAbandoned = true;
+    logger.error({ error, detail: error.message }, "a recovery has abandoned this node");
+    try {
+      recordOwnAbandonment(this.node.directory.path, error);
+    } catch (err) {
+      logger.error({ err }, "cannot record that this node is abandoned");
+    }
+    this.#reconciler?.stop();
+    // `close` reports a failure.
+    this.node.raft.groups().forEach((group) => void group.close().catch(ignore));
+    this.node.raft.close(0).catch(ignore);
+    onFailed(error);
   }
 
   close(): Promise<void> {

@@ -1,20 +1,25 @@
-import { forceMembers } from "@dt/raft";
+import { forceMembers, type RaftLog } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
-import { openReadOnly, requireIdentity, restoreStatus } from "@dt/raft-log-file/internal";
+import {
+  openReadOnly,
+  requireIdentity,
+  restoreStatus,
+  startHistory,
+} from "@dt/raft-log-file/internal";
 import { argumentError } from "../errors.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { addAbandoned } from "../node/abandoned-nodes.ts";
+import { addAbandoned, clearOwnAbandonment } from "../node/abandoned-nodes.ts";
 import { forgetWitnesses } from "../witness/witness-entry.ts";
 import { DroppedFiles } from "./dropped-files.ts";
 import type { GroupPlan } from "./group-plan.ts";
 import { OfflineReplica } from "./offline-replica.ts";
-import { putGroupEntry } from "./recovered-groups.ts";
+import { putGroupEntry, recoveredEntry } from "./recovered-groups.ts";
 import { forcedPlan, type RecoveryPlan } from "./recovery-plan.ts";
 
 /**
- * Applies a plan of `planRecovery`. **Writes that only the nodes in `plan.gone` had are lost, and those nodes must never start
- * again.** Resolves with the directory that holds the dropped files, or null. Rejects with DT_SERVER_ARGUMENT if the data
+ * Applies a plan of `planRecovery`. **Writes that only the nodes in `plan.gone` had are lost.** Each recovered group starts a
+ * new history. Resolves with the directory that holds the dropped files, or null. Rejects with DT_SERVER_ARGUMENT if the data
  * directory has been used since the plan was made. After any error, plan and apply again before the node starts.
  */
 export async function applyRecovery(
@@ -39,11 +44,14 @@ export async function applyRecovery(
     for (const group of plan.groups.toReversed().toSorted((a, b) => rank(a) - rank(b))) {
       await recoverGroup(data, plan, group, dropped);
     }
+    if (plan.groups[0]?.groupId === CONFIG_GROUP_ID) {
+      await clearOwnAbandonment(dataDir);
+    }
   });
   return { droppedDir };
 }
 
-/** Drops each group's corrupt entries and the entries that depend on them. Resolves with the directory of the dropped files. */
+/** Drops each group's corrupt entries and the entries that depend on them, and starts a new history. Resolves with the directory of the dropped files. */
 export function dropCorruptEntries(
   dataDir: string,
   groupIds: readonly number[],
@@ -52,6 +60,8 @@ export function dropCorruptEntries(
     const records = await new GroupRecords(data, nodeFileSystem).read();
     for (const groupId of groupIds) {
       const group = { groupId, entry: records.get(groupId)?.entry ?? null };
+      // First, because an interrupted run may leave a log that no longer shows its loss.
+      await startHistory(data, groupId);
       await OfflineReplica.use(data, group, null, (replica) => replica.dropDamage(dropped));
     }
   });
@@ -84,12 +94,23 @@ async function recoverGroup(
   const appendsAsOnlyVoter = action.kind === "leave" && commands !== undefined;
   const members =
     action.kind === "force" ? action.members : appendsAsOnlyVoter ? action.asOnlyVoter : undefined;
+  if (action.kind === "force" && entry !== null && nextEntry === null) {
+    await holdMembers(
+      data,
+      groupId,
+      action.members.voters.map(({ nodeId }) => nodeId),
+    );
+  }
   if (members !== undefined) {
     await restoreStatus({ data, fileSystem: nodeFileSystem }, groupId, entry?.incarnation);
     const stored = action.kind === "force" ? action.stored : null;
     await OfflineReplica.use(data, { groupId, entry }, stored, async (replica) => {
       const state = await replica.dropDamage(dropped);
-      await forceMembers(replica.log, forcedPlan(state, members, commands));
+      const { level = 0 }: RaftLog = replica.log;
+      await forceMembers(
+        replica.log,
+        forcedPlan(state, { ...members, newHistory: { level } }, commands),
+      );
     });
   }
   if (!isReplaced && began !== null && nextEntry !== null && plan.metadata !== null) {
@@ -97,6 +118,20 @@ async function recoverGroup(
     const revision = plan.metadata.revision + 1;
     const record = { entry: nextEntry, revision, phase: "here", began } as const;
     await new GroupRecords(data, nodeFileSystem).write(groupId, record);
+  }
+}
+
+/** Keeps the leader from adding the abandoned nodes again, until the group's entry in the cluster metadata changes. */
+async function holdMembers(
+  data: DataDirectory,
+  groupId: number,
+  voters: readonly number[],
+): Promise<void> {
+  const records = new GroupRecords(data, nodeFileSystem);
+  const record = await records.readOne(groupId);
+  if (record?.entry?.members.some((id) => !voters.includes(id)) === true) {
+    const entry = recoveredEntry(record.entry, voters);
+    await records.write(groupId, { ...record, entry, revision: record.revision + 1 });
   }
 }
 

@@ -1,5 +1,6 @@
 import { ByteWriter } from "@dt/codec";
 import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn, type KvStateMachine } from "@dt/kv";
+import { historyTerm } from "@dt/raft/internal";
 import { ServerError } from "../errors.ts";
 import {
   decodeGroupEntry,
@@ -55,7 +56,8 @@ export function recoveredEntry(entry: GroupEntry, members: readonly number[]): G
  */
 export function restartedEntry(entry: GroupEntry, nodeId: number): GroupEntry {
   const incarnation = Math.max(Date.now(), entry.incarnation + 1);
-  return { ...recoveredEntry(entry, [nodeId]), founders: [nodeId], incarnation };
+  const firstTerm = historyTerm(entry.firstTerm ?? 0, Date.now());
+  return { ...recoveredEntry(entry, [nodeId]), founders: [nodeId], incarnation, firstTerm };
 }
 
 /** The log entry of the config group that stores a group entry. */

@@ -80,7 +80,7 @@ export class LeaseManager {
     const noted: Lease[] = [];
     const remaining = ids.map((id) => {
       const lease = this.#tree.leases.find(id);
-      if (lease === null || lease.isEnding) {
+      if (lease === null || lease.isEnding || !lease.isRenewable) {
         return 0;
       }
       lease.deadlineMs = Math.max(this.#deadlineOf(lease), sinceMs + lease.ttlMs);
@@ -117,7 +117,7 @@ export class LeaseManager {
   extend(ids: readonly bigint[], sinceMs: number): void {
     for (const id of this.#term === 0 ? [] : ids) {
       const lease = this.#tree.leases.find(id);
-      if (lease !== null) {
+      if (lease?.isRenewable === true) {
         lease.deadlineMs = Math.max(this.#deadlineOf(lease), sinceMs + lease.ttlMs);
       }
     }

@@ -10,6 +10,8 @@ import { Releases } from "../releases/releases.ts";
 import type { Wave } from "./settings-loader.ts";
 
 const RETRY_MS = 1000;
+/** A new history skips far more revisions than this. */
+const MAX_CACHED_REVISIONS = 100_000;
 
 /** The state of one namespace on the server. */
 export interface LayerState {
@@ -111,6 +113,7 @@ export async function* followPublished(
   const { current } = new ReleaseKeys(namespace);
   let release = null as Release | null;
   let createRevision = 0;
+  let loadedRevision = 0;
   for await (const { events, revision } of await kv.watch(current, { latest: true, signal })) {
     const node = events.at(-1)?.node ?? null;
     const change = node === null ? null : readChange(current, node);
@@ -121,8 +124,10 @@ export async function* followPublished(
         : undefined;
     // Releases are immutable, so any replica that has reached the revision can serve the read.
     const anywhere = { stale: true, minRevision: revision };
-    // A namespace that was deleted and created again reuses its release numbers.
-    if (number !== release?.release || node?.createRevision !== createRevision) {
+    // A namespace that was deleted and created again reuses its release numbers, and so does a new history.
+    const isOld = revision - loadedRevision > MAX_CACHED_REVISIONS;
+    if (number !== release?.release || node?.createRevision !== createRevision || isOld) {
+      loadedRevision = revision;
       release = number === 0 ? null : await releases.release(number, anywhere);
       createRevision = node?.createRevision ?? 0;
     }

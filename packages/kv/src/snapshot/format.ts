@@ -17,6 +17,8 @@
  * kind 7, record:  0  8  generation of a lease  8  8  repeated   16  8  id   24  8  time to live   32  8  remaining, in ms
  * ```
  *
+ * From feature level 5 on, a lease that cannot be renewed has kind 9 instead of 7.
+ *
  * The history limits precede the leases, unless they are the defaults:
  *
  * ```
@@ -64,6 +66,7 @@ export const SnapshotNodeKind = {
   leases: 6,
   lease: 7,
   limits: 8,
+  unrenewableLease: 9,
 } as const;
 
 /** Added to a kind. */

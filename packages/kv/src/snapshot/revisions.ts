@@ -1,4 +1,5 @@
 import { readUint64, writeUint64 } from "@dt/codec";
+import { NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { DIRECTORY_LEVEL } from "../command/numbers.ts";
 import { KvError } from "../errors.ts";
 import { FLAT_KEYS } from "../store/key-rules.ts";
@@ -65,7 +66,8 @@ export async function surveyTree(
 
 /**
  * Copies a snapshot and adds `distance` to every revision, including those of the cluster metadata, so that
- * comparisons with old revisions fail. `level` is the group's feature level. Rejects with DT_KV_BAD_SNAPSHOT.
+ * comparisons with old revisions fail. `level` is the group's feature level. From level 5 on, the copy's leases cannot be renewed.
+ * Rejects with DT_KV_BAD_SNAPSHOT.
  */
 export async function* moveRevisions(
   chunks: AsyncIterable<Buffer>,
@@ -87,6 +89,9 @@ export async function* moveRevisions(
       } else if (kind === "node") {
         move(bytes, recordAt);
         move(bytes, recordAt + MOD_REVISION_AT);
+        if (bytes[at] === SnapshotNodeKind.lease && level >= NEW_HISTORY_LEVEL) {
+          bytes[at] = SnapshotNodeKind.unrenewableLease;
+        }
         const edited = part.isOfDirectory ? editNode(bytes, part, edit) : null;
         if (edited !== null) {
           pieces.push(bytes.subarray(from, at), edited);

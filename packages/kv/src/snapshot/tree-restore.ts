@@ -168,6 +168,7 @@ export class TreeRestore {
         break;
       case SnapshotNodeKind.leases:
       case SnapshotNodeKind.lease:
+      case SnapshotNodeKind.unrenewableLease:
         this.#lease(part);
         break;
       default:
@@ -224,7 +225,7 @@ export class TreeRestore {
 
   #lease({ kind, bytes, recordStart, recordEnd }: Part): void {
     const { leases } = this.#tree;
-    const isOne = kind === SnapshotNodeKind.lease;
+    const isOne = kind === SnapshotNodeKind.lease || kind === SnapshotNodeKind.unrenewableLease;
     if (recordEnd - recordStart !== (isOne ? LEASE_RECORD_BYTES : LEASES_BYTES)) {
       throw bad("the snapshot has an invalid lease");
     }
@@ -239,7 +240,9 @@ export class TreeRestore {
     if (generation > leases.generation || remainingMs > ttlMs || leases.find(id) !== null) {
       throw bad("the snapshot has an invalid lease");
     }
-    leases.add(new Lease(id, ttlMs, generation, remainingMs));
+    const lease = new Lease(id, ttlMs, generation, remainingMs);
+    lease.isRenewable = kind === SnapshotNodeKind.lease;
+    leases.add(lease);
   }
 
   #beginHistory({ bytes, recordStart, end }: Part): void {

@@ -162,8 +162,10 @@ function settingParts({ history, leases, revision }: Tree): Buffer {
   return written(writer);
 }
 
-function writeLease(writer: ByteWriter, { id, generation, ttlMs, remainingMs }: Lease): void {
-  beginPart(writer, SnapshotNodeKind.lease, ROOT_KEY, LEASE_RECORD_BYTES);
+function writeLease(writer: ByteWriter, lease: Lease): void {
+  const { id, generation, ttlMs, remainingMs, isRenewable } = lease;
+  const kind = isRenewable ? SnapshotNodeKind.lease : SnapshotNodeKind.unrenewableLease;
+  beginPart(writer, kind, ROOT_KEY, LEASE_RECORD_BYTES);
   writer.u64(generation);
   writer.u64(generation);
   writer.buf.writeBigUInt64BE(id, writer.pos);

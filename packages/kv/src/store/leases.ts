@@ -25,6 +25,11 @@ export class Lease {
   generation: number;
   /** The remaining time at the last checkpoint in the log. A new leader starts from it. */
   remainingMs: number;
+  /**
+   * False for a lease of an earlier history. Its holder may count on keys that were lost, such as a lock, and only a failed
+   * renewal tells it. The lease still lasts for its remaining time.
+   */
+  isRenewable = true;
   /** The attached nodes. */
   readonly nodes: Set<Node> = new Set();
   /** The expiry time by the local clock, valid on the leader. Only LeaseManager uses it. */

@@ -36,6 +36,7 @@ import type {
   StreamResponse,
 } from "./stream/stream-options.ts";
 import type { GivenMethod } from "./stream/stream-method.ts";
+import { NewestHistory } from "./discovery/newest-history.ts";
 
 const ALL_GROUPS: ReadonlySet<number> = new Set();
 const REFRESH_MS = 5000;
@@ -68,6 +69,8 @@ export interface RaftClientOptions {
    * members while the client knows none, which includes its first calls. Default: none.
    */
   readonly zone?: string | undefined;
+  /** For the client of a node: the start of the node's history. The client connects to no other history. @internal */
+  readonly historyStartMs?: (() => number) | undefined;
   /** Connection options; see `dt/rpc`. */
   readonly rpc?: LinkOptions | undefined;
 }
@@ -93,7 +96,13 @@ export class RaftClient {
     checker.check(options, RULES);
     this.#timeoutMs = options.timeoutMs ?? 10_000;
     this.#hasLargeFrames = (options.rpc?.maxFrameBytes ?? Infinity) >= GATHERED_FRAME_BYTES;
-    this.#links = new Links(listOf(options.endpoints), options.rpc ?? {});
+    const history = new NewestHistory(() => {
+      this.#links.reconnect();
+      this.#watch.forgetTerms();
+    }, options.historyStartMs);
+    this.#links = new Links(listOf(options.endpoints), options.rpc ?? {}, {
+      onHandshake: history.reject,
+    });
     this.#names = new EndpointNames(this.#links, options.rpc?.lookup, (link) =>
       this.#router.leave(link),
     );
@@ -116,6 +125,7 @@ export class RaftClient {
             : new LocalReplicas(this.zone, this.#links, askStatus, refreshMs),
         onStatus: (reply) => this.#watch.note(reply),
         onSilent: (link) => void this.#names.check(link),
+        isAbandoned: (group) => this.#watch.isAbandoned(group),
         onSearch: () => void this.#names.spread(),
         membersOf: (groupId) => this.#watch.membersOf(groupId),
         locate: (groupId) => this.#locate(groupId),

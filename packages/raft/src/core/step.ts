@@ -38,6 +38,7 @@ import { noteLiveness } from "./quiescence.ts";
 import { advanceTransfer, onTransfer } from "./election/transfer.ts";
 import { onVoteRequest } from "./election/voter.ts";
 import { onWitnessResponse } from "./witness/witnessing.ts";
+import { rejectAbandoned } from "./membership/abandoned.ts";
 
 /** Applies one input to the state. */
 export function step(s: CoreState, input: Input): void {
@@ -114,6 +115,9 @@ function tick(s: CoreState): void {
 
 function receive(s: CoreState, message: Message): void {
   if (message.to !== s.id || message.from === s.id) {
+    return;
+  }
+  if (message.term < s.term && rejectAbandoned(s, message)) {
     return;
   }
   switch (message.kind) {

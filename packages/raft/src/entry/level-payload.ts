@@ -10,7 +10,7 @@
  *   and snapshots of work queues with ranges of delayed jobs, lease states, cancellations and counters.
  * - 3: the additions since release 2cc2ba62, which docs/operations/upgrade.md lists.
  * - 4: the additions since release b04252e8, which that page lists too.
- * - 5: the additions since release cddabb38. State machines act on the start of a new history; see history.ts.
+ * - 5: the additions since release cddabb38. State machines act on the start of a new history; see core/history.ts.
  */
 export const KNOWN_LEVEL = 5;
 /** The feature level that witnesses require. Older members assume that every voter has a log. */

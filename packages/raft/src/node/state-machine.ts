@@ -3,7 +3,7 @@ import type { StateStore } from "./store/state-store.ts";
 import type { RaftError } from "../errors.ts";
 import type { EntryCursor } from "./pipeline/entry-cursor.ts";
 import type { SessionKey } from "../entry/session-prefix.ts";
-import type { HistoryStart } from "../entry/history.ts";
+import type { HistoryStart } from "../core/history.ts";
 
 /**
  * The application state that a group replicates. Every replica applies the same entries in the same order and must

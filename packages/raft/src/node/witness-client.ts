@@ -9,7 +9,7 @@ import {
 } from "../core/witness/witness-record.ts";
 import { NO_RUN } from "../core/witness/witnessing.ts";
 import type { WitnessKey, WitnessStore } from "../log/witness-store.ts";
-import { FORCED_TERMS } from "./recovery/forced-members.ts";
+import { historyTerm } from "../core/history.ts";
 import type { WitnessFault } from "./group-status.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 
@@ -66,8 +66,8 @@ export class WitnessClient {
   }
 
   /**
-   * Overwrites the witness record to name `self` as the leader, in a term that no other node has
-   * reached. A degraded leader may have acknowledged entries that `self` lacks.
+   * Overwrites the witness record to name `self` as the leader, in the first term of a new
+   * history. A degraded leader may have acknowledged entries that `self` lacks.
    */
   async force(witness: number, term: number, self: StoreRun | undefined): Promise<void> {
     const store = this.#store();
@@ -82,7 +82,7 @@ export class WitnessClient {
         throw new Error(`failed to create the record of witness ${witness}`);
       }
       const { isSwapped } = await store.swap(witnessKey, state.version, {
-        term: Math.max(term, state.record.term) + FORCED_TERMS,
+        term: historyTerm(Math.max(term, state.record.term), this.#deps.clock.wallMs()),
         leader: self ?? NO_RUN,
         index: FORCED_INDEX,
       });

@@ -69,6 +69,7 @@ import {
 import { addAdminCommands } from "./handlers/admin-commands.ts";
 import { failRequest } from "./handlers/request-failure.ts";
 import { addSessionCommands } from "./handlers/session-commands.ts";
+import { HistoryFence } from "./handshake/history-fence.ts";
 
 /** The cache of entries gets at most this much beside the clients' memory budget. */
 const CACHE_SHARE = 1 / 8;
@@ -152,7 +153,12 @@ export class RaftServer {
     const ownMember = members.find((member) => member.nodeId === nodeId);
     const { host, port } = config.advertise ?? ownMember ?? config.listen ?? { host: "", port: 0 };
     const rpc = { ...MEMBER_LINK, ...definedFields(config.rpcClient) };
+    const fence = new HistoryFence({
+      onLaterHistory: (startMs) => this.transport.reconnectOutside(startMs),
+      onAbandoned: (error) => config.cluster?.onAbandoned(error),
+    });
     const self: Self = {
+      fence,
       clusterId,
       nodeId,
       processId,
@@ -178,6 +184,7 @@ export class RaftServer {
       {
         onHandshake: (peer) =>
           rejectPeer(self, peer) ?? this.transport.rejectLevel(peer) ?? this.#rejectClient(peer),
+        capabilities: () => fence.capabilities(),
         isThrottled: (peer) => peer.role !== MEMBER_ROLE,
         tunnelTarget: (address) => this.#memberAt(address),
         logger: new RejectionLog(this.#logger, () => this.#clock.nowMs()),
@@ -341,6 +348,11 @@ export class RaftServer {
 
   /** Registers a group's commands atomically. */
   #serve<R>(served: ServedGroup<R>, group: RaftGroup<R>): void {
+    if (group.groupId === this.#config.cluster?.groupId) {
+      this.#self.fence?.follow(group);
+      // A repair of the log connects before the history is known.
+      this.transport.reconnectOutside(group.configuration.history?.startMs ?? 0);
+    }
     try {
       const commands = this.commands(group.groupId);
       addGroupCommands(commands, group);
@@ -477,7 +489,7 @@ export class RaftServer {
     const groups = asked
       .filter((group) => group !== null)
       .map((group) => ({
-        status: group.status(),
+        status: { ...group.status(), incarnation: group.incarnation },
         leader: group.leader(),
       }));
     const reply = toStatusReply(

@@ -102,6 +102,12 @@ export interface RaftServerConfig {
    * be synchronous, and only `true` allows the peer. Default: any peer that claims to be one.
    */
   readonly isMember?: IsMember | undefined;
+  /**
+   * The group that has every node as a member. A recovery of it abandons whole nodes. `onAbandoned` is called with
+   * DT_RAFT_ABANDONED, possibly more than once, and must close the server.
+   * @internal
+   */
+  readonly cluster?: { readonly groupId: number; onAbandoned(error: RaftError): void } | undefined;
   /** This node's zone. Clients with the same `zone` prefer it for calls that any member may serve. */
   readonly zone?: string | undefined;
   /**

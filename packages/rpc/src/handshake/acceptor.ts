@@ -9,7 +9,7 @@ import { TlsAcceptor } from "../tls/tls-acceptor.ts";
 import type { Socket } from "node:net";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { AsyncOnHandshake } from "./handshake.ts";
-import type { ResolvedServerOptions } from "../options.ts";
+import { announcing, type ResolvedServerOptions } from "../options.ts";
 import type { PeerInfo, Rejection } from "./peer.ts";
 import type { ServerTls } from "../tls/tls-options.ts";
 
@@ -35,6 +35,7 @@ const MAX_LINGERING = 1024;
 export interface AcceptorDeps {
   readonly options: ResolvedServerOptions;
   readonly onHandshake: AsyncOnHandshake;
+  readonly capabilities?: (() => readonly string[]) | undefined;
   /** The socket is paused, and still holds the bytes that follow the handshake. */
   onPeer(socket: Socket, peer: PeerInfo): void;
   onFailed(error: RpcError, address: string): void;
@@ -159,11 +160,11 @@ export class Acceptor {
   }
 
   #startHandshake(socket: Socket): void {
-    const { options, onHandshake } = this.#deps;
+    const { options, onHandshake, capabilities } = this.#deps;
     const address = addressOf(socket);
     const handshake = new ServerHandshake({
       socket,
-      options,
+      options: announcing(options, ...(capabilities?.() ?? [])),
       onHandshake,
       auth: this.#auth,
       onDone: (peer) => {

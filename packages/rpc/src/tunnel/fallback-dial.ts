@@ -1,7 +1,7 @@
 import { RpcError } from "../errors.ts";
 import { Dial, type DialDeps } from "../handshake/dial.ts";
 import { acceptEveryone } from "../handshake/handshake.ts";
-import { describeAddress } from "../options.ts";
+import { announcing, describeAddress } from "../options.ts";
 import { Capability } from "../wire/capabilities.ts";
 import { relayedBy, tunnelRequest } from "./relay.ts";
 
@@ -106,14 +106,6 @@ export class FallbackDial {
     clearTimeout(this.#timer ?? undefined);
     this.#timer = null;
   }
-}
-
-function announcing(options: Gateway["options"], capability: string): Gateway["options"] {
-  const { identity } = options;
-  return {
-    ...options,
-    identity: { ...identity, capabilities: [...identity.capabilities, capability] },
-  };
 }
 
 function isUnreachable({ code }: RpcError): boolean {

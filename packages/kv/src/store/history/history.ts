@@ -97,7 +97,7 @@ export class History {
   #firstOffset = 0;
   #endOffset = 0;
   #isFreeing = false;
-  /** Incremented by `takeOver`. */
+  /** Incremented by `takeOver` and `jumpTo`. */
   #era = 0;
   #pins = new Set<Pin>();
   /** The first change that the listener retains, and the first that anything retains. */
@@ -371,6 +371,15 @@ export class History {
     this.#revision = revision;
     this.#floor = revision + 1;
     this.#oldest = revision + 1;
+  }
+
+  /** Continues at a later revision, and discards all changes. Pins stay valid, but all cursors are lost. */
+  jumpTo(revision: number): void {
+    this.#revision = revision;
+    this.#era++;
+    this.retain(Infinity);
+    this.forgetBelow(revision + 1);
+    this.listener?.replaced();
   }
 
   /** Allocates the changes from `floor` to the current revision. The caller must fill them immediately. */

@@ -1,7 +1,7 @@
 // Hot path: per call. No closures.
 import { ASKS_NOTE, RpcError, Status, type CallParent } from "@dt/rpc";
 import { RaftError, type RaftFault } from "../../errors.ts";
-import type { StatusReply } from "../../gen/raft.ts";
+import type { GroupStatus, StatusReply } from "../../gen/raft.ts";
 import { SESSION_CALL_COMMAND } from "../../transport/wire/commands.ts";
 import { decodeLeaderHint } from "../../transport/wire/status-codec.ts";
 import { Backlogs } from "./backlogs.ts";
@@ -33,6 +33,8 @@ export interface NodeKnowledge {
   onStatus(reply: StatusReply): void;
   /** A connected node is not responding. */
   onSilent(link: Link): void;
+  /** See `MemberWatch.isAbandoned`. */
+  isAbandoned?(group: GroupStatus): boolean;
   /** A round of a leader search is starting. */
   onSearch(): void;
   /** Returns the link names of the group's members, or null if they are unknown. */
@@ -63,6 +65,7 @@ export class CallRouter implements CallOwner {
       onNode: (endpoint) => links.learn(endpoint),
       onStatus: (reply) => nodes.onStatus(reply),
       onSilent: (link) => nodes.onSilent(link),
+      isAbandoned: (group) => nodes.isAbandoned?.(group) === true,
       onRound: () => nodes.onSearch(),
       onLeader: (route, link) => this.#onLeader(route, links.mostDirect(link)),
       onMembers: (route, members) => this.#onMembers(route, members),

@@ -3,6 +3,7 @@ import { Role } from "../../core/output.ts";
 import { GroupQueries, type GroupQueriesEvents } from "./group-queries.ts";
 import type { GroupRoute, LeaderWaiter } from "../call/client-call.ts";
 import type { Endpoint, Link } from "./link.ts";
+import type { GroupStatus } from "../../gen/raft.ts";
 
 const PROBE_TIMEOUT_MS = 1000;
 const FIRST_PAUSE_MS = 20;
@@ -15,6 +16,8 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   links(): Link[];
   /** Adds a node that may be new. Returns true if it was. */
   onNode(endpoint: Endpoint): boolean;
+  /** See `MemberWatch.isAbandoned`. */
+  isAbandoned?(group: GroupStatus): boolean;
   /** A round of queries is about to start. */
   onRound(): void;
   /** The leader was found, so waiting calls can proceed. */
@@ -175,7 +178,7 @@ export class LeaderSearch {
     const group = reply.groups.find((each) => each.groupId === groupId);
     const hasGroup = group !== undefined || reply.idleGroups.includes(groupId);
     // A stopped group reports its last role, which may be leader.
-    const isServing = group?.stoppedCode === "";
+    const isServing = group?.stoppedCode === "" && this.#events.isAbandoned?.(group) !== true;
     const leads = isServing && group.role === Role.leader;
     return { leads, hasGroup, isServing, leader: group?.leader ?? null };
   }

@@ -1,4 +1,4 @@
-import { RpcClient, type ClientOptions } from "@dt/rpc";
+import { RpcClient, type ClientDeps, type ClientOptions } from "@dt/rpc";
 import { addressText } from "../../core/membership/address-text.ts";
 
 /** The network address of a node. */
@@ -24,7 +24,7 @@ export class Link {
     endpoint: Endpoint,
     options: LinkOptions,
     serverName: string | null = null,
-    gateway?: () => RpcClient | undefined,
+    deps: ClientDeps = {},
   ) {
     this.endpoint = endpoint;
     this.name = addressText(endpoint);
@@ -36,7 +36,7 @@ export class Link {
         ...named,
         address: { host: endpoint.host, port: endpoint.port },
       },
-      gateway === undefined ? {} : { gateway },
+      deps,
     );
   }
 }

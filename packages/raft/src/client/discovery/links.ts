@@ -1,4 +1,4 @@
-import type { ClientTls, RpcClient } from "@dt/rpc";
+import type { ClientDeps, ClientTls, RpcClient } from "@dt/rpc";
 import { Capability } from "@dt/rpc/internal";
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
@@ -9,6 +9,7 @@ const LEAVE_MS = 10_000;
 /** The nodes known to a client, both configured and discovered. */
 export class Links {
   #options: LinkOptions;
+  readonly #deps: ClientDeps;
   readonly #links = new Map<string, Link>();
   /** Names of the configured endpoints and of the addresses that they resolve to. */
   readonly #configured = new Set<string>();
@@ -21,7 +22,8 @@ export class Links {
   /** Index of the link that `nextConnected` last returned. */
   #last = 0;
 
-  constructor(endpoints: readonly Endpoint[], options: LinkOptions) {
+  constructor(endpoints: readonly Endpoint[], options: LinkOptions, deps: ClientDeps = {}) {
+    this.#deps = deps;
     this.#options = options;
     for (const endpoint of endpoints) {
       this.#configured.add(addressText(endpoint));
@@ -67,7 +69,7 @@ export class Links {
       endpoint,
       this.#options,
       null,
-      this.#configured.has(addressText(endpoint)) ? undefined : gateway,
+      this.#configured.has(addressText(endpoint)) ? this.#deps : { ...this.#deps, gateway },
     );
   }
 
@@ -90,7 +92,7 @@ export class Links {
     const endpoint = { host, port };
     const name = addressText(endpoint);
     if (!this.#links.has(name)) {
-      this.#links.set(name, new Link(endpoint, this.#options, serverName));
+      this.#links.set(name, new Link(endpoint, this.#options, serverName, this.#deps));
       this.#configured.add(name);
       this.#resolvedFrom.set(name, addressText({ host: serverName, port }));
     }
@@ -169,6 +171,13 @@ export class Links {
       this.#links.set(link.name, this.#create(link.endpoint));
       this.#leaving.add(link);
       void link.client.close({ drainMs: LEAVE_MS }).then(() => this.#leaving.delete(link));
+    }
+  }
+
+  /** Closes all connections at once. The links then reconnect. */
+  reconnect(): void {
+    for (const { client } of [...this.all(), ...this.#leaving]) {
+      void client.closeConnections({ drainMs: 0 });
     }
   }
 

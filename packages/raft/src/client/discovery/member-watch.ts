@@ -3,6 +3,7 @@ import type { GroupStatus, StatusReply } from "../../gen/raft.ts";
 import type { GroupRoute } from "../call/client-call.ts";
 import type { Endpoint } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
+import { startsHistory } from "../../core/history.ts";
 
 export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;
@@ -32,6 +33,8 @@ export class MemberWatch {
   readonly #events: MemberWatchEvents;
   readonly #timer: NodeJS.Timeout;
   readonly #membersOf = new Map<number, KnownMembers>();
+  /** The last leader's term, for each group that is no longer in its first history. */
+  readonly #terms = new Map<number, Pick<GroupStatus, "term" | "incarnation">>();
   /** Endpoints that belonged to no group at the last refresh. */
   #suspects = new Set<string>();
   /** Groups that none of their members hosted at the last refresh. */
@@ -52,6 +55,29 @@ export class MemberWatch {
     return this.#membersOf.get(groupId)?.names ?? null;
   }
 
+  /** Whether a replica is in an earlier history of its group than a leader that the client has seen. */
+  isAbandoned({ groupId, term, incarnation }: GroupStatus): boolean {
+    const known = this.#terms.get(groupId);
+    return (
+      known !== undefined && known.incarnation === incarnation && startsHistory(term, known.term)
+    );
+  }
+
+  /** The terms of a restored cluster may be lower than those before the restore. */
+  forgetTerms(): void {
+    this.#terms.clear();
+  }
+
+  /** A leader of a new history replaces the known one, which may still accept writes. */
+  #noteLeader({ groupId, term, incarnation }: GroupStatus): void {
+    if (startsHistory(this.#terms.get(groupId)?.term ?? 0, term)) {
+      for (const route of this.#events.routes()) {
+        route.leader = route.groupId === groupId ? null : route.leader;
+      }
+    }
+    this.#terms.set(groupId, { term, incarnation });
+  }
+
   /** Updates the membership from a node's status. */
   note(reply: StatusReply): void {
     for (const group of reply.groups) {
@@ -59,8 +85,11 @@ export class MemberWatch {
       const known = this.#membersOf.get(groupId);
       // Trust a leader even with a lower index, because the group may have been removed and recreated.
       const isOlder = known !== undefined && configurationIndex < known.index && !isLeading(group);
-      if (configuration === undefined || isOlder) {
+      if (configuration === undefined || isOlder || this.isAbandoned(group)) {
         continue;
+      }
+      if (isLeading(group) && group.incarnation !== undefined && startsHistory(0, group.term)) {
+        this.#noteLeader(group);
       }
       const members = configuration.members.filter(({ host, port }) => host !== "" && port > 0);
       this.#membersOf.set(groupId, {
@@ -109,6 +138,7 @@ export class MemberWatch {
       const isMissed = asked.length > 0 && !asked.some((groupIds) => groupIds.has(groupId));
       if (isMissed && this.#orphans.has(groupId)) {
         this.#membersOf.delete(groupId);
+        this.#terms.delete(groupId);
       } else if (isMissed) {
         orphans.add(groupId);
       }

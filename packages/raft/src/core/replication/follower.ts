@@ -10,6 +10,7 @@ import { type Append, type Heartbeat, MessageKind, type NodeId } from "../messag
 import { Role } from "../output.ts";
 import { becomeFollower } from "../election/role.ts";
 import { leaderHeard, promiseMs } from "../election/timing.ts";
+import { startsHistory } from "../history.ts";
 
 export function onAppend(s: CoreState, append: Append): void {
   if (append.term < s.term) {
@@ -90,13 +91,26 @@ export function follow(s: CoreState, leaderId: NodeId, term: number): void {
 
 function isPrevMatching(s: CoreState, append: Append): boolean {
   const { prevIndex, prevTerm } = append;
-  const ownTerm = s.log.termAt(prevIndex);
   if (prevIndex > s.commitIndex) {
-    return ownTerm === prevTerm;
+    return s.log.termAt(prevIndex) === prevTerm;
   }
   // Committed entries match the log of every future leader, including compacted ones.
-  invariant(ownTerm === prevTerm || ownTerm < 0, "a leader has every committed entry");
+  assertCommitted(s, prevIndex, prevTerm);
   return true;
+}
+
+/** Stops a replica that has committed another entry at `index`, which a new history has discarded. */
+export function assertCommitted(s: CoreState, index: number, term: number): void {
+  const ownTerm = s.log.termAt(index);
+  invariant(
+    ownTerm < 0 ? !startsHistory(s.log.runs.prevTerm, term) : ownTerm === term,
+    "a leader has every committed entry",
+  );
+}
+
+/** The commit index, if the leader is certain to have those entries. The leader of a later history may lack them. */
+function sharedCommitIndex(s: CoreState): number {
+  return startsHistory(s.log.termAt(s.commitIndex), s.term) ? 0 : s.commitIndex;
 }
 
 /** Appends the new entries, truncating the log only at a conflict. Returns the last verified index. */
@@ -116,6 +130,9 @@ function takeEntries(s: CoreState, append: Append): number {
 function takeBatch(s: CoreState, batch: EntryBatch): void {
   const log = s.log;
   let from = batch.firstIndex;
+  if (from < log.firstIndex) {
+    assertCommitted(s, from, batch.term);
+  }
   if (from <= log.lastIndex) {
     from = firstDifferent(s, batch);
     if (from > batch.lastIndex) {
@@ -175,7 +192,10 @@ function commitTo(s: CoreState, index: number): void {
 function acknowledge(s: CoreState, append: Append, verifiedIndex: number): void {
   const writes = s.writes;
   // Committed entries match the leader's, so even an outdated append can acknowledge all of them.
-  const index = Math.max(verifiedIndex, Math.min(s.commitIndex, writes.durableIndex));
+  const index =
+    verifiedIndex >= s.commitIndex
+      ? verifiedIndex
+      : Math.max(verifiedIndex, Math.min(sharedCommitIndex(s), writes.durableIndex));
   const sequence = Math.max(writes.sequenceCovering(index), writes.hardStateSequence);
   if (sequence <= writes.durableSequence) {
     pushAck(s, append.from, index, append.sentAtMs, append.readToken);
@@ -184,13 +204,13 @@ function acknowledge(s: CoreState, append: Append, verifiedIndex: number): void 
   }
 }
 
-/** Acknowledges the committed entries to the leader once they are durable. */
-export function acknowledgeCommitted(s: CoreState, to: NodeId): void {
+/** Acknowledges the committed entries to the leader once they are durable, after it has sent a snapshot. */
+export function acknowledgeCommitted(s: CoreState, to: NodeId, snapshotIndex: number): void {
   if (to === 0 || to === s.id) {
     return;
   }
   const { writes } = s;
-  const index = Math.min(s.commitIndex, s.log.lastIndex);
+  const index = Math.min(sharedCommitIndex(s) || snapshotIndex, s.commitIndex, s.log.lastIndex);
   const sequence = Math.max(writes.sequenceCovering(index), writes.hardStateSequence);
   if (sequence <= writes.durableSequence) {
     pushAck(s, to, index, -1, 0);

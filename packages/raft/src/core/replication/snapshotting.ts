@@ -1,6 +1,6 @@
 import { configurationOf } from "../membership/membership.ts";
 import type { CoreState } from "../core-state.ts";
-import { acknowledgeCommitted, follow } from "./follower.ts";
+import { acknowledgeCommitted, assertCommitted, follow } from "./follower.ts";
 import {
   MessageKind,
   SnapshotStatus,
@@ -12,6 +12,7 @@ import { Role, type SnapshotBase } from "../output.ts";
 import { ProgressState } from "./progress.ts";
 import { reconfigure } from "../membership/reconfigure.ts";
 import { becomeFollower } from "../election/role.ts";
+import { startsHistory } from "../history.ts";
 
 /**
  * The core's part of snapshots: which follower needs one, whether a chunk comes from the current
@@ -28,8 +29,11 @@ export function onSnapshotChunk(s: CoreState, chunk: SnapshotChunk): void {
   follow(s, chunk.from, chunk.term);
   s.leaderCommitIndex = Math.max(s.leaderCommitIndex, chunk.index);
   if (chunk.index <= s.commitIndex && !s.isStateMissing) {
+    if (startsHistory(s.log.lastTerm, s.term)) {
+      assertCommitted(s, chunk.index, chunk.indexTerm);
+    }
     s.out.send(snapshotReply(s, chunk, SnapshotStatus.installed));
-    acknowledgeCommitted(s, chunk.from);
+    acknowledgeCommitted(s, chunk.from, chunk.index);
     return;
   }
   s.out.snapshots().chunks.push(chunk);
@@ -77,7 +81,7 @@ export function onSnapshotSent(s: CoreState, to: NodeId, index: number): void {
 export function onSnapshotReceived(s: CoreState, base: SnapshotBase): void {
   const isOld = base.index <= s.commitIndex && !s.isStateMissing;
   if (s.role === Role.leader || isOld || base.index < s.log.firstIndex - 1) {
-    acknowledgeCommitted(s, s.leaderId);
+    acknowledgeCommitted(s, s.leaderId, base.index);
     return;
   }
   const isHeld = s.log.termAt(base.index) === base.term;
@@ -95,7 +99,7 @@ export function onSnapshotReceived(s: CoreState, base: SnapshotBase): void {
   if (mustRestore) {
     s.out.snapshots().install = base;
   }
-  acknowledgeCommitted(s, s.leaderId);
+  acknowledgeCommitted(s, s.leaderId, base.index);
 }
 
 function takeLevel(s: CoreState, { index, level = 0 }: SnapshotBase): void {

@@ -1,5 +1,5 @@
 import type { EntryBatch } from "../../entry/entry-batch.ts";
-import { NEW_HISTORY_LEVEL, startsHistory } from "../../entry/history.ts";
+import { NEW_HISTORY_LEVEL, startsHistory } from "../../core/history.ts";
 import { recordTimestamp } from "../../entry/record.ts";
 import { KNOWN_LEVEL, type LevelPayload } from "../../entry/level-payload.ts";
 import { RaftError } from "../../errors.ts";
@@ -34,7 +34,11 @@ export class KindCheck<R> implements KindChecker {
   }
 
   /** Call it before a batch is applied. `previousTerm` and `level` are those of the entry before it. */
-  onBatch({ firstIndex: index, term, bytes }: EntryBatch, previousTerm: number, level: number): void {
+  onBatch(
+    { firstIndex: index, term, bytes }: EntryBatch,
+    previousTerm: number,
+    level: number,
+  ): void {
     this.#unreportedTerm = level < NEW_HISTORY_LEVEL ? term : 0;
     if (startsHistory(previousTerm, term)) {
       const timestampMs = recordTimestamp(bytes, 0);

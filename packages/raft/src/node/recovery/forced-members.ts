@@ -15,12 +15,9 @@ import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { EntryType } from "../../entry/record.ts";
 import { RaftError } from "../../errors.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
+import { FORCED_TERMS, historyTerm, NEW_HISTORY_LEVEL } from "../../core/history.ts";
 
-/**
- * The number of terms to skip. It exceeds what the lost members can have reached without the
- * survivors, so all their messages are stale.
- */
-export const FORCED_TERMS = 1000;
+export { FORCED_TERMS };
 
 /** The input for recovering a group that has permanently lost its majority. */
 export interface ForcedMembers {
@@ -35,6 +32,11 @@ export interface ForcedMembers {
   /** The configuration of the latest snapshot (see `SnapshotMeta`) or of the store (see `storedConfig`), or null. */
   readonly snapshotConfig: ConfigEntry | null;
   readonly wallMs: number;
+  /**
+   * Starts a new history, as `dt log recover` does: the group ignores the removed members if they return, and a tree of `dt/kv`
+   * reuses no revision. `level` is the `level` of the log. Below 5, only a sole survivor ignores them. Default: no new history.
+   */
+  readonly newHistory?: { readonly level: number } | undefined;
   /**
    * Entries for the state machine. They are written before the new configuration, so an interrupted write never leaves the
    * configuration without them. Default none.
@@ -63,11 +65,11 @@ export interface ForcedPlan {
 
 /**
  * Plans the write that makes the survivors the entire group (scenario M14), bypassing consensus. Use it
- * only if a majority is permanently lost; it is safe only if no removed member ever restarts. Writes that
+ * only if a majority is permanently lost; without `newHistory`, no removed member may ever restart. Writes that
  * only those members had are lost, even if acknowledged, and uncommitted entries in this log become
  * committed. Throws DT_RAFT_MEMBERS_INVALID listing every problem.
  *
- * Use the survivor with the newest log. The term advances by 1000, and the ids of the lost nodes are
+ * Use the survivor with the newest log. The term advances by at least 1000, and the ids of the lost nodes are
  * banned.
  */
 export function planForcedMembers(state: LogState, wanted: ForcedMembers): ForcedPlan {
@@ -79,8 +81,12 @@ export function planForcedMembers(state: LogState, wanted: ForcedMembers): Force
   const voters = wanted.voters.map(({ nodeId }) => nodeId);
   const removed = membersOf(before).filter((id) => !voters.includes(id));
   const gone = removed.filter((id) => before.witnesses?.includes(id) !== true);
-  const { wallMs, commands = [], command } = wanted;
-  const term = state.hardState.term + FORCED_TERMS;
+  const { wallMs, commands = [], command, newHistory } = wanted;
+  const { term: lastTerm } = state.hardState;
+  const term = newHistory ? historyTerm(lastTerm, wallMs) : lastTerm + FORCED_TERMS;
+  const startMs = Math.max(Math.floor(wallMs), (before.history?.startMs ?? 0) + 1);
+  // An older version would drop the field, and the members would then disagree about their history.
+  const isRecorded = newHistory && (newHistory.level >= NEW_HISTORY_LEVEL || voters.length === 1);
   const index = state.lastIndex + commands.length + 1;
   const payload = encodeConfigPayload({
     members: wanted.voters,
@@ -92,6 +98,7 @@ export function planForcedMembers(state: LogState, wanted: ForcedMembers): Force
     leavesByItself: false,
     removed: [...before.removed, ...removed],
     isAbort: false,
+    history: isRecorded ? { term, startMs } : before.history,
   });
   const batches: EntryBatch[] = [];
   const append = (type: EntryType, { bizType, payload: body }: ForcedCommand): void => {

@@ -53,3 +53,9 @@ export function rejectHistory(
   const message = `the data of node ${nodeId} ${ours}, but the data of node ${peer.nodeId} belongs to history ${theirs}; restore the same backup on both nodes, or add the node with a new id and an empty data directory`;
   return { status: Status.denied, code: "DT_RAFT_WRONG_HISTORY", message };
 }
+
+/** Returns the time of the restore that a node's data comes from, or 0. A history id starts with that time. */
+export function restoredMs({ capabilities }: PeerInfo): number {
+  const id = capabilities.find((each) => each.startsWith(PREFIX))?.slice(PREFIX.length) ?? "";
+  return HISTORY.test(id) ? Number.parseInt(id.slice(0, 12), 16) : 0;
+}

@@ -6,6 +6,7 @@ import type { Member } from "../../node/group-config.ts";
 import { type OwnHistory, rejectHistory } from "./history-check.ts";
 import { rejectStart } from "./start-check.ts";
 import { rejectStore } from "./store-check.ts";
+import type { HistoryFence } from "./history-fence.ts";
 
 /** The role that members announce in the handshake. Only members may send Raft messages. */
 export const MEMBER_ROLE = "member";
@@ -16,6 +17,7 @@ export interface OwnIdentity extends OwnHistory {
   readonly clusterId: string;
   /** Whether an authenticated identity may act as a member. Default: any peer that claims the role. */
   readonly isMember?: IsMember | undefined;
+  readonly fence?: HistoryFence | undefined;
 }
 
 export type IsMember = (identity: AuthIdentity) => boolean;
@@ -82,7 +84,8 @@ export function rejectPeer(own: OwnIdentity, peer: PeerInfo): Rejection | null {
       `${kind} "${name}" is not allowed to connect as a member`,
     );
   }
-  return rejectData(own, peer);
+  // The start of a recovered copy must not be recorded as a start of the original.
+  return rejectHistory(own, peer) ?? own.fence?.reject(peer) ?? rejectData(own, peer);
 }
 
 /** Checks an outgoing connection. The peer must be the member expected at that address. */
@@ -99,13 +102,13 @@ export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo)
       `expected node ${expected} at this address, but found node ${peer.nodeId}`,
     );
   }
-  return rejectData(own, peer);
+  return rejectHistory(own, peer) ?? rejectData(own, peer);
 }
 
 /** Checks the identity of a member's data directory. */
 function rejectData(own: OwnIdentity, peer: PeerInfo): Rejection | null {
   const { stores } = own;
-  return rejectHistory(own, peer) ?? rejectStore(stores, peer) ?? rejectStart(stores, peer);
+  return rejectStore(stores, peer) ?? rejectStart(stores, peer);
 }
 
 function deny(code: string, message: string): Rejection {

@@ -18,6 +18,7 @@ import { BUILD_CAPABILITIES, featuresOf, levelOf } from "../handshake/peer-featu
 import { encodeLeaderHint } from "../wire/status-codec.ts";
 import { storeCapabilities } from "../handshake/store-check.ts";
 import type { StoreRegistry } from "../handshake/store-registry.ts";
+import { announcedStartMs, type HistoryFence } from "../handshake/history-fence.ts";
 
 export interface MemberLinksConfig {
   readonly nodeId: NodeId;
@@ -32,6 +33,8 @@ export interface MemberLinksConfig {
   readonly hasSystemClock?: boolean | undefined;
   /** The known data directory of each member. */
   readonly stores?: StoreRegistry | undefined;
+  /** @internal */
+  readonly fence?: HistoryFence | undefined;
   /** Options for connections to other members; see `@dt/rpc`. */
   readonly rpc: Omit<ClientOptions, "address" | "identity">;
 }
@@ -173,6 +176,15 @@ export class MemberLinks {
       if (link !== null && link.client.isConnected && link.level < level) {
         this.#drop(link);
         this.#links.push(this.#dial(link.member, link.isGuest));
+      }
+    }
+  }
+
+  /** Repeats the handshake with every node that did not announce this history. */
+  reconnectOutside(startMs: number): void {
+    for (const { connection } of this.#links.flatMap(({ client, urgent }) => [client, urgent])) {
+      if (connection !== null && (announcedStartMs(connection.peer) ?? 0) !== startMs) {
+        void connection.close({ drainMs: 0 });
       }
     }
   }
@@ -321,7 +333,7 @@ export class MemberLinks {
   }
 
   #dial(member: Member, isGuest: boolean): MemberLink {
-    const { nodeId, clusterId, processId, address, stores } = this.#config;
+    const { nodeId, clusterId, processId, address, stores, fence } = this.#config;
     const capabilities = [...storeCapabilities(stores), ...BUILD_CAPABILITIES];
     const { nodeId: peer, host, port } = member;
     this.#lostGuests.delete(peer);
@@ -334,8 +346,11 @@ export class MemberLinks {
         },
         {
           counters: this.counters,
+          capabilities: () => fence?.capabilities(member) ?? [],
           onHandshake: (info) =>
-            rejectMember(this.#config, peer, info) ?? rejectLevel(info, this.neededLevel(peer)),
+            rejectMember(this.#config, peer, info) ??
+            fence?.reject(info, member) ??
+            rejectLevel(info, this.neededLevel(peer)),
         },
       );
     const client = connect();

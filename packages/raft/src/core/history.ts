@@ -22,7 +22,8 @@ export interface HistoryStart {
 const MIN_TERM = 2 ** 24;
 /** A wrong clock must leave room below 2^31, because Kafka's leader epoch is the term. */
 const MAX_CLOCK_TERM = 2 ** 31 - 2 ** 27;
-const EPOCH_MS = Date.UTC(2025, 0);
+/** The start of 2025. */
+const EPOCH_MS = 1_735_689_600_000;
 
 /**
  * Returns the first term of a history that starts at `wallMs` from a replica in `term`. It follows the clock, so that it also

@@ -1,0 +1,110 @@
+import { join } from "node:path";
+import { KvClient } from "@dt/kv";
+import { RaftClient, type Member, type RaftGroup } from "@dt/raft";
+import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
+import { onTestFinished } from "vitest";
+import {
+  applyRecovery,
+  ClusterAdmin,
+  planRecovery,
+  startNode,
+  type NodeOptions,
+  type RunningNode,
+} from "../src/index.ts";
+import { newMembers } from "./own-kinds.kit.ts";
+import { scratch } from "./scratch.ts";
+
+/** Nodes in this process that stop and start one by one. */
+export class Site {
+  readonly members: readonly Member[];
+  /** The code that each node has passed to `onFailed`. */
+  readonly failures: Map<number, string> = new Map();
+  options: Partial<NodeOptions> = {};
+  readonly #directory = scratch();
+  readonly #nodes = new Map<number, RunningNode>();
+
+  constructor(members: readonly Member[]) {
+    this.members = members;
+    onTestFinished(() => this.stop());
+  }
+
+  static async start(count: number, options: Partial<NodeOptions> = {}): Promise<Site> {
+    const site = new Site(await newMembers(count));
+    site.options = options;
+    await site.start(...site.members.map(({ nodeId }) => nodeId));
+    return site;
+  }
+
+  dataDir(nodeId: number): string {
+    return join(this.#directory, String(nodeId));
+  }
+
+  node(nodeId: number): RunningNode {
+    return this.#nodes.get(nodeId) as RunningNode;
+  }
+
+  group(nodeId: number, groupId: number): RaftGroup<never> | null {
+    return this.node(nodeId).raft.group(groupId);
+  }
+
+  some(ids: readonly number[]): Member[] {
+    return this.members.filter(({ nodeId }) => ids.includes(nodeId));
+  }
+
+  async start(...ids: number[]): Promise<void> {
+    for (const nodeId of ids) {
+      const node = await startNode({
+        clusterId: "shop",
+        nodeId,
+        members: this.members,
+        dataDir: this.dataDir(nodeId),
+        group: QUICK,
+        storage: { segmentBytes: 65_536 },
+        onFailed: ({ code }) => this.failures.set(nodeId, code),
+        ...this.options,
+      });
+      this.#nodes.set(nodeId, node);
+    }
+  }
+
+  /** Without ids, stops all nodes. */
+  async stop(...ids: number[]): Promise<void> {
+    const nodes = [...this.#nodes].filter(([id]) => ids.length === 0 || ids.includes(id));
+    nodes.forEach(([id]) => this.#nodes.delete(id));
+    // Closing the server first prevents a transfer of leadership.
+    await Promise.all(nodes.map(([, node]) => node.raft.close(0).then(() => node.close())));
+  }
+
+  client(endpoints: readonly Member[] = this.members): RaftClient {
+    const client = new RaftClient({
+      endpoints,
+      timeoutMs: TIMEOUT_MS,
+      rpc: { reconnectMaxMs: 200 },
+    });
+    onTestFinished(() => client.close());
+    return client;
+  }
+
+  tree(groupId: number = 1, client: RaftClient = this.client()): KvClient {
+    return new KvClient(client, { groupId, session: true });
+  }
+
+  admin(): ClusterAdmin {
+    return new ClusterAdmin(this.client(), { timeoutMs: TIMEOUT_MS });
+  }
+
+  /** Waits until the replicas on these nodes have stored and applied the same entries. */
+  async replicated(groupId: number, ids: number[] = [...this.#nodes.keys()]): Promise<void> {
+    const indexes = (id: number): number[] => {
+      const { appliedIndex = -1, durableIndex = -2 } = this.group(id, groupId)?.status() ?? {};
+      return [appliedIndex, durableIndex];
+    };
+    await until("the replication", () => new Set(ids.flatMap(indexes)).size === 1);
+  }
+
+  /** Recovers on the first of the kept nodes. */
+  async recover(keep: readonly number[], groups?: readonly number[]): Promise<void> {
+    const options = { keep: this.some(keep), start: this.members, groups };
+    await applyRecovery(await planRecovery(this.dataDir(keep[0] ?? 0), options));
+  }
+}

@@ -1,0 +1,299 @@
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ignore } from "@dt/codec/internal";
+import { openSettings, Releases, type KvClient } from "@dt/kv";
+import { adoptCopy } from "@dt/raft-log-file";
+import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
+import { expect, test } from "vitest";
+import { restoreBackup, saveBackup } from "../src/index.ts";
+import { dropCorruptEntries } from "../src/internal.ts";
+import { Site } from "./disaster.kit.ts";
+import { newMembers } from "./own-kinds.kit.ts";
+
+const HOUR_MS = 3_600_000;
+const ABANDONED = "DT_RAFT_ABANDONED";
+
+/** Writes keys that the test then loses. The result checks what the client sees afterwards. */
+async function writeLost(tree: KvClient): Promise<() => Promise<void>> {
+  await tree.put("lost/a", "<lost entry>");
+  const revision = await tree.put("lost/b", "1");
+  const watch = await tree.watch("later");
+  return async () => {
+    expect(await tree.put("later", "1")).toBeGreaterThan(revision);
+    expect(await tree.get("lost/a")).toBeNull();
+    await expect(watch.next()).rejects.toMatchObject({ code: "DT_KV_COMPACTED" });
+  };
+}
+
+async function publish(tree: KvClient, color: string): Promise<void> {
+  const releases = new Releases(tree, "web");
+  const values = new Map([["color", Buffer.from(color)]]);
+  await releases.replace(await releases.state(), values, { author: "ann" });
+}
+
+test("a recovery ends watches and leases, and reuses no revision, also in an emptied group", async () => {
+  const site = await Site.start(3);
+  await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1] });
+  const tree = site.tree();
+  const lease = await tree.leases.grant(HOUR_MS);
+  const kept = await tree.put("kept", "1", { lease });
+  await site.replicated(1);
+  await site.stop(3);
+  const checks = [await writeLost(tree), await writeLost(site.tree(2))];
+  await site.stop();
+  await site.recover([3]);
+  await site.start(3);
+  await Promise.all(checks.map((check) => check()));
+
+  const fresh = await tree.leases.grant(HOUR_MS);
+  expect(await tree.leases.renew([lease, fresh])).toEqual([0, HOUR_MS]);
+  await site.node(3).configGroup.takeSnapshot();
+  await site.stop();
+  await site.start(3);
+  expect(await tree.leases.renew([lease, fresh])).toEqual([0, HOUR_MS]);
+  expect(await tree.get("kept")).toMatchObject({ modRevision: kept, lease });
+});
+
+test("settings load a release that reuses the number of a lost one", async () => {
+  const site = await Site.start(3);
+  const tree = site.tree();
+  await publish(tree, "red");
+  await site.replicated(1);
+  await site.stop(3);
+  await publish(tree, "lost");
+  const validate = (value: unknown) => ({ value });
+  const schema = { "~standard": { version: 1, vendor: "test", validate } } as const;
+  const options = { namespace: "web", releases: true, timeoutMs: TIMEOUT_MS, onProblem: ignore };
+  using settings = await openSettings(tree, { ...options, schema });
+  await expect.poll(() => settings.current).toEqual({ color: "lost" });
+  await site.stop();
+  await site.recover([3]);
+  // The instance cannot reach this address, so it never sees release 1 again.
+  const hidden = await newMembers(1);
+  site.options = { listen: hidden[0] };
+  await site.start(3);
+  await publish(site.tree(1, site.client(hidden)), "blue");
+  await site.stop();
+  site.options = {};
+  await site.start(3);
+  await expect.poll(() => settings.current).toEqual({ color: "blue" });
+});
+
+test("abandoned nodes lose their clients, and stop for good when they reach any survivor", async () => {
+  const site = await Site.start(5);
+  const client = site.client();
+  const tree = site.tree(1, client);
+  await tree.put("kept", "1");
+  await site.replicated(1);
+  await site.stop();
+  await site.recover([4, 5]);
+  await site.start(4, 5);
+  await tree.put("new", "1");
+  await site.replicated(1);
+  await site.stop();
+
+  await site.start(1, 2, 3);
+  await site.tree().put("old", "1");
+  const refusal = () => client.connectTo(site.members[0]!).then(() => "", String);
+  await expect.poll(refusal).toContain("DT_RAFT_WRONG_HISTORY");
+  await expect(tree.get("old", { stale: true, timeoutMs: 300 })).rejects.toThrow(
+    "DT_RAFT_NO_LEADER",
+  );
+
+  // The command did not run on node 5.
+  await site.start(5);
+  await expect
+    .poll(() => Object.fromEntries(site.failures))
+    .toEqual({ 1: ABANDONED, 2: ABANDONED, 3: ABANDONED });
+  await site.start(4);
+  expect([await tree.get("old"), await tree.get("new")]).toMatchObject([null, { kind: "value" }]);
+  await site.stop();
+  await expect(site.start(1)).rejects.toMatchObject({
+    fault: { exitCode: 3 },
+    cause: { code: ABANDONED },
+  });
+
+  [1, 2, 3].forEach((id) => rmSync(join(site.dataDir(id), "stopped-by-recovery")));
+  await site.start(1, 2, 3);
+  expect(await site.tree().get("old")).toMatchObject({ kind: "value" });
+});
+
+test("a recovered copy at another address has no effect on the original cluster", async () => {
+  const site = await Site.start(3);
+  await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
+  await site.tree(2).put("kept", "1");
+  await site.replicated(2);
+  await site.stop(3);
+  const drill = new Site(await newMembers(3));
+  cpSync(site.dataDir(3), drill.dataDir(3), { recursive: true });
+  await adoptCopy(drill.dataDir(3));
+  // Group 2 keeps the original addresses, and node 2 is even named as a survivor.
+  await drill.recover([3, 2], [1]);
+  await drill.start(3);
+  const rejected = new Set<number>();
+  await until("the copy to reach the original nodes", () => {
+    drill
+      .node(3)
+      .raft.transport.rejections()
+      .forEach(({ nodeId }) => rejected.add(nodeId));
+    return rejected.size === 2;
+  });
+  await site.start(3);
+  await site.tree().put("later", "1");
+  await site.replicated(1);
+  expect([...site.failures]).toEqual([]);
+});
+
+test("the abandoned majority of one group stops leading it, and its nodes keep running", async () => {
+  const site = await Site.start(3);
+  await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
+  const tree = site.tree(2);
+  await tree.put("kept", "1");
+  await site.replicated(2);
+  await site.stop(3);
+  const check = await writeLost(tree);
+  await site.stop();
+  await site.recover([3], [2]);
+  await site.start(3);
+  await check();
+  await site.stop();
+
+  await site.start(1, 2);
+  await site.tree(2).put("old", "1");
+  await expect(tree.get("old", { timeoutMs: 1000 })).rejects.toThrow("DT_RAFT_NO_LEADER");
+  await site.start(3);
+  await tree.put("new", "1");
+  await until("the old leader to step down", () =>
+    [1, 2].every((id) => site.group(id, 2)?.status().role !== "leader"),
+  );
+  expect([await tree.get("old"), await tree.get("later")]).toMatchObject([null, { kind: "value" }]);
+  expect([...site.failures]).toEqual([]);
+});
+
+test("a takeover starts a new history", async () => {
+  const site = await Site.start(3);
+  const admin = site.admin();
+  await admin.groups.add({ groupId: 2, kind: "tree", members: [2, 3], hasWitness: true });
+  const tree = site.tree(2);
+  await tree.put("kept", "1");
+  await site.replicated(2, [2, 3]);
+  const leader = await until("a leader", () => site.group(2, 2)?.leader()?.nodeId);
+  await site.stop(5 - leader);
+  const check = await writeLost(tree);
+  await site.stop(leader);
+  await site.start(5 - leader);
+  await until(
+    "a failed election",
+    () => site.group(5 - leader, 2)?.status().witnessFault === "behind",
+  );
+  await admin.takeOver(await admin.planTakeOver(2));
+  await check();
+  await site.start(leader);
+  await until("the old replica to leave", () => site.group(leader, 2) === null);
+  expect(await tree.get("later")).toMatchObject({ kind: "value" });
+});
+
+test("dropping corrupt entries starts a new history", async () => {
+  const site = await Site.start(1);
+  const check = await writeLost(site.tree());
+  await site.stop();
+  const directory = join(site.dataDir(1), "1", "log");
+  const file = join(directory, readdirSync(directory).find((name) => name.endsWith("1.log")) ?? "");
+  writeFileSync(
+    file,
+    readFileSync(file, "latin1").replace("<lost entry>", "<lost ENTRY>"),
+    "latin1",
+  );
+  await dropCorruptEntries(site.dataDir(1), [1]);
+  await site.start(1);
+  await check();
+});
+
+test("revisions stay as older versions compute them until the feature level rises", async () => {
+  const site = await Site.start(1, { group: { ...QUICK, maxLevel: 4 } });
+  const tree = site.tree();
+  const revision = await tree.put("key", "1");
+  await site.stop();
+  await site.recover([1]);
+  await site.start(1);
+  expect(await tree.put("key", "2")).toBe(revision + 1);
+  await site.stop();
+  site.options = {};
+  await site.start(1);
+  await expect.poll(() => tree.put("key", "3")).toBeGreaterThan(1e9);
+});
+
+test("a client follows restores of a recovered cluster, whose revisions stay near the clock", async () => {
+  const site = await Site.start(1);
+  const tree = site.tree();
+  await tree.put("first", "1");
+  await site.stop();
+  await site.recover([1]);
+  await site.start(1);
+  const lease = await tree.leases.grant(HOUR_MS);
+  const before = await tree.put("second", "1");
+  await site.stop();
+  const dataDir = site.dataDir(1);
+  await saveBackup(`${dataDir}.backup`, { dataDirs: [dataDir] });
+  rmSync(dataDir, { recursive: true });
+  await restoreBackup(`${dataDir}.backup`, {
+    clusterId: "shop",
+    nodeId: 1,
+    members: site.members,
+    dataDir,
+  });
+  await site.start(1);
+  expect(await tree.leases.renew([lease])).toEqual([0]);
+  const distance = (await site.tree().put("third", "1")) - before;
+  expect(distance).toBeGreaterThan(0);
+  expect(distance).toBeLessThan(1e12);
+});
+
+test("a survivor whose snapshot has discarded writes stops, and acknowledges nothing", async () => {
+  const site = await Site.start(3, {
+    group: { ...QUICK, snapshotTailEntries: 0, snapshotKeep: 1 },
+  });
+  const tree = site.tree();
+  await tree.put("kept", "1");
+  await site.replicated(1);
+  await site.stop(3);
+  for (let i = 0; i < 20; i++) {
+    await tree.put("lost", "x".repeat(20_000));
+  }
+  await site.replicated(1);
+  await site.node(2).configGroup.takeSnapshot();
+  const segments = (): string[] => readdirSync(join(site.dataDir(2), "1", "log"));
+  await until("the compaction", () => segments().every((name) => Number.parseInt(name) !== 1));
+  await site.stop();
+  await site.recover([3, 2]);
+  await site.start(3, 2);
+  await expect.poll(() => [...site.failures]).toEqual([[2, "DT_RAFT_INTERNAL"]]);
+  const { commitIndex, configuration } = site.node(3).configGroup.status();
+  expect(commitIndex).toBeLessThan(configuration.index);
+});
+
+test("a recovery that keeps every node changes all addresses, and new nodes join it", async () => {
+  const site = await Site.start(3);
+  await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
+  await site.tree(2).put("kept", "1");
+  // After a change of the members, the log has their addresses.
+  await site.replicated(1);
+  await site.stop();
+  await site.recover([1, 2, 3]);
+  await site.start(1, 2, 3);
+  await site.tree().put("kept", "1");
+  await site.replicated(1);
+  await site.stop();
+  const members = await newMembers(4);
+  const moved = new Site(members.slice(0, 3));
+  [1, 2, 3].forEach((id) => renameSync(site.dataDir(id), moved.dataDir(id)));
+  await moved.recover([1, 2, 3]);
+  await moved.start(1, 2, 3);
+  expect(await moved.tree(2).get("kept")).toMatchObject({ kind: "value" });
+  await expect.poll(() => moved.group(2, 2)?.configuration.members).toEqual(moved.members);
+  moved.options = { members: [], listen: members[3] };
+  await moved.start(4);
+  await moved.admin().addNode(members[3]!);
+  await moved.replicated(1);
+  expect([...moved.failures]).toEqual([]);
+});
