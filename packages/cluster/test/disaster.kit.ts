@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient, type Member, type RaftGroup } from "@dt/raft";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import {
   applyRecovery,
@@ -12,7 +13,6 @@ import {
   type RunningNode,
 } from "../src/index.ts";
 import { newMembers } from "./own-kinds.kit.ts";
-import { scratch } from "./scratch.ts";
 
 /** Nodes in this process that stop and start one by one. */
 export class Site {
@@ -20,7 +20,7 @@ export class Site {
   /** The code that each node has passed to `onFailed`. */
   readonly failures: Map<number, string> = new Map();
   options: Partial<NodeOptions> = {};
-  readonly #directory = scratch();
+  readonly #directory = scratchDirectory();
   readonly #nodes = new Map<number, RunningNode>();
 
   constructor(members: readonly Member[]) {
