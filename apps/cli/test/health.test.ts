@@ -87,10 +87,12 @@ test.for([
   },
 );
 
-test("a leader with a wrong year is reported, and the audit trail and the backup keep the right time", async () => {
+test("a leader with a wrong year is reported, and schedules, the audit trail and the backup keep the right time", async () => {
   const backupSeconds = () => metric(first, "dt_cluster_last_backup_timestamp_seconds");
   await admin.transfer(1, 1);
   await dt("config publish audited --from -", "n: 1");
+  await using mq = await connect(cluster.endpoints);
+  await mq.createTopic("ticks");
   onTestFinished(() => setClock(cluster.node(2), 0));
   await setClock(cluster.node(2), 365);
   await admin.transfer(1, 2);
@@ -100,6 +102,12 @@ test("a leader with a wrong year is reported, and the audit trail and the backup
     today,
     today,
   ]);
+
+  await mq.topic("ticks").storeSchedule("tick", { name: "tick", cron: "* * * * * *" });
+  await expect
+    .poll(() => mq.schedules("ticks").list(), WAIT)
+    .toMatchObject([{ lastMs: today.timeMs }]);
+  await mq.schedules("ticks").remove("tick");
 
   const warning = "the clock of node 2 is 365 days ahead of the other nodes";
   await expect.poll(status, WAIT).toContain(warning);

@@ -6,6 +6,8 @@ const PROBE_MS = 1000;
 const TIMEOUT_MS = 2000;
 /** A member is unreachable after this many failed probes in a row. A pause of this process fails only one. */
 const MAX_FAILURES = 2;
+/** It must also have been silent for this long, so that a restart raises no warning. */
+const SILENT_MS = 5000;
 /** The clock of an unreachable member counts for this long, so that a node can restart while another one's clock is wrong. */
 const READING_MS = 3_600_000;
 /** Fewer clocks cannot outvote a wrong one. */
@@ -15,6 +17,7 @@ const RECENT_MS = 60_000;
 interface Watched {
   isProbing: boolean;
   failures: number;
+  heardMs: number;
   /** Its wall clock minus this node's monotonic clock, so setting this node's clock does not change it. NaN if unknown. */
   offsetMs: number;
   readMs: number;
@@ -31,9 +34,9 @@ export class MemberWatch {
 
   /** The other nodes, with whether they respond to this one. */
   get peers(): { readonly nodeId: number; readonly isReachable: boolean }[] {
-    return Array.from(this.#members, ([nodeId, { failures }]) => ({
+    return Array.from(this.#members, ([nodeId, { failures, heardMs }]) => ({
       nodeId,
-      isReachable: failures < MAX_FAILURES,
+      isReachable: failures < MAX_FAILURES || performance.now() - heardMs < SILENT_MS,
     }));
   }
 
@@ -73,6 +76,7 @@ export class MemberWatch {
     const member = this.#members.get(id) ?? {
       isProbing: false,
       failures: 0,
+      heardMs: performance.now(),
       offsetMs: NaN,
       readMs: 0,
     };
@@ -86,6 +90,7 @@ export class MemberWatch {
     const nowMs = clock.nowMs();
     member.isProbing = false;
     member.failures = wallMs === null ? member.failures + 1 : 0;
+    member.heardMs = wallMs === null ? member.heardMs : performance.now();
     if (wallMs !== null && nowMs - sentMs <= TIMEOUT_MS) {
       member.offsetMs = wallMs - (sentMs + nowMs) / 2;
       member.readMs = nowMs;
