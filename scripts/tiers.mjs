@@ -80,6 +80,8 @@ export const TIERS = {
     "packages/mq/test/compaction",
     "packages/mq/test/compaction-space",
     "packages/mq/test/job-order",
+    "packages/mq/test/new-history",
+    "packages/mq-kafka/test/new-history",
     "packages/service/test/simulate",
     "apps/server/test/",
     "tools/test/ledger/",

@@ -93,6 +93,8 @@ export interface KafkaHost {
   readonly defaultPartitions?: number | undefined;
   /** Whether a Metadata request may create topics. Default true. */
   readonly autoCreateTopics?: boolean | undefined;
+  /** Whether to report leader epochs. Every node of the cluster must support them. Default false. */
+  readonly hasLeaderEpochs?: boolean | undefined;
   /** The directory that DescribeLogDirs reports. Default: none. */
   readonly dataDir?: string;
   readonly topics: TopicSource;

@@ -8,3 +8,8 @@ export interface Delivery {
 export interface StoredRun extends Delivery {
   readonly count: number;
 }
+
+/** The location of a stored job. See `JobRef.history`. */
+export interface StoredJob extends Delivery {
+  readonly history: string;
+}

@@ -108,7 +108,7 @@ export type MqFault =
    */
   | { readonly code: "DT_MQ_JOB_FAILED"; readonly reason: string }
   /**
-   * The awaited job was canceled, removed or replaced, was sent without `keepResult`, or its result has expired.
+   * The awaited job was canceled, removed, replaced or lost in a restore or recovery, was sent without `keepResult`, or its result has expired.
    * Remedy: Send it with `keepResult`, or raise `resultRetentionMs`.
    */
   | { readonly code: "DT_MQ_JOB_GONE" }

@@ -6,3 +6,5 @@ export { MqConnection } from "./client/mq-connection.ts";
 export { formatJobRef, parseJobRef } from "./client/queue/job-ref-text.ts";
 export { DeadJobIndex } from "./client/queue/dead-job-index.ts";
 export { ANY_JOB_STATES } from "./client/queue/job-info.ts";
+export { findHistories } from "./client/consumer/find-offset.ts";
+export { endOfHistory, historyTermOf } from "./history.ts";

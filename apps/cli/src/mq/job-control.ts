@@ -173,12 +173,12 @@ function addJob(
 async function printResult(
   { terminal }: CliContext,
   queue: Pick<JobQueue, "result">,
-  { partition, offset }: JobRef,
+  { partition, offset, history }: JobRef,
   { output }: JobOptions,
 ): Promise<void> {
   const onProgress = (progress: unknown): void =>
     warn(terminal.stderr, `progress: ${printable(JSON.stringify(progress))}\n`);
-  const result = (await queue.result({ partition, offset }, { onProgress })) ?? null;
+  const result = (await queue.result({ partition, offset, history }, { onProgress })) ?? null;
   await print(
     terminal.stdout,
     output === "table" && typeof result === "string"

@@ -325,6 +325,8 @@ export interface JobsPage {
 export interface ShownJob extends Pick<Message, "key" | "value" | "headers" | "timestampMs"> {
   /** Names the job in an action: `partition/offset`, and for a dead job also the position of its dead letter after `@`. */
   readonly position: string;
+  /** Sent back with a change, so that it cannot reach another job after a restore. */
+  readonly history?: string | undefined;
   readonly id: string | null;
   readonly state: JobState;
   /** How long the last attempt of a finished job took. */

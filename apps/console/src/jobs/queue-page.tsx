@@ -82,8 +82,15 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
   const task = useTask();
   const page = value?.page ?? null;
   const isCurrent = value?.state === state && value.cursor === cursor && value.text === text;
-  const change = async (action: keyof typeof DONE, job = ""): Promise<void> => {
-    const count = await act({ topic, queue, action, job, state: action === "drain" ? state : "" });
+  const change = async (action: keyof typeof DONE, job = "", history = ""): Promise<void> => {
+    const count = await act({
+      topic,
+      queue,
+      action,
+      job,
+      history,
+      state: action === "drain" ? state : "",
+    });
     await refresh();
     setOutcome(
       count === 0 && job !== ""
@@ -220,7 +227,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
               isBusy={task.isBusy}
               onAction={
                 page?.mayChangeJobs === true
-                  ? (action) => task.run(() => change(action, job.position))
+                  ? (action) => task.run(() => change(action, job.position, job.history))
                   : null
               }
             />

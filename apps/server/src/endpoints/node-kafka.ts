@@ -13,6 +13,7 @@ import {
 } from "@dt/mq-kafka";
 import { TopicAdmin, type LocalTopics } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
+import { NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { RepeatLog } from "@dt/rpc/internal";
 import type { BrokerReport } from "../gen/endpoints.ts";
 import { tlsOptions } from "../security/tls-options.ts";
@@ -46,6 +47,7 @@ export class NodeKafka implements KafkaHost {
   #peers: readonly PeerEndpoint[] = [];
   #inSync: ReadonlyMap<number, readonly number[]> = new Map();
   #creating: Promise<void> | null = null;
+  #hasLeaderEpochs = false;
 
   constructor(node: EndpointNode) {
     this.#node = node;
@@ -85,6 +87,12 @@ export class NodeKafka implements KafkaHost {
 
   get nodeCount(): number {
     return this.#node.raft.group(CONFIG_GROUP_ID)?.configuration.members.length ?? 1;
+  }
+
+  get hasLeaderEpochs(): boolean {
+    this.#hasLeaderEpochs ||=
+      (this.#node.raft.group(CONFIG_GROUP_ID)?.status().level ?? 0) >= NEW_HISTORY_LEVEL;
+    return this.#hasLeaderEpochs;
   }
 
   /** What the other nodes tell Kafka clients about this one. */

@@ -52,8 +52,13 @@ export function readHistory(text: string, restored: RestoredCluster): Buffer {
  * every node. It exceeds the revisions of all earlier histories, including those written after the backup.
  */
 export function firstRevision(history: Buffer, revision: number): number {
-  const fromTime = history.readUIntBE(0, TIME_BYTES) * REVISIONS_PER_MS;
+  const fromTime = startOf(history) * REVISIONS_PER_MS;
   return Math.max(fromTime, revision + LEAST_DISTANCE);
+}
+
+/** The time of the first node's restore. */
+export function startOf(history: Buffer): number {
+  return history.readUIntBE(0, TIME_BYTES);
 }
 
 function complete(

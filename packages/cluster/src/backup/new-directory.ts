@@ -48,7 +48,7 @@ export interface NewGroupData {
   readonly groupId: number;
   /** Feature level of the source group. */
   readonly level: number;
-  /** Term of the last entry. */
+  /** The term in which the group starts. */
   readonly term: number;
   /** In log order. If there are no entries, the node resets its log to the snapshot at startup. */
   readonly parts: AsyncIterable<NewPart>;
@@ -128,17 +128,22 @@ async function fill(
   await snapshots.open();
   let start: LogBase | null = null;
   let sequence = 0;
+  const write = (reset: LogBase | null, batches: readonly EntryBatch[]): Promise<void> => {
+    const hardState = sequence === 0 ? { term, vote: 0, commitIndex: 0 } : null;
+    const io = { term, sequence: sequence++ };
+    return settled((done) => log.write({ io, hardState, reset, truncateFrom: 0, batches }, done));
+  };
   for await (const part of parts) {
     if ("meta" in part) {
       await storeSnapshot(snapshots, part.meta, part.content);
       start = sequence === 0 ? part.meta : null;
     } else {
-      const hardState = sequence === 0 ? { term, vote: 0, commitIndex: 0 } : null;
-      const io = { term, sequence: sequence++ };
-      const write = { io, hardState, reset: start, truncateFrom: 0, batches: part.batches };
-      await settled((done) => log.write(write, done));
+      await write(start, part.batches);
       start = null;
     }
+  }
+  if (start !== null && start.term < term) {
+    await write(null, []);
   }
   await Promise.all([log.close(), snapshots.close()]);
 }

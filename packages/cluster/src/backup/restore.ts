@@ -1,10 +1,11 @@
 import { resolve } from "node:path";
 import { moveRevisions, type TreeSurvey } from "@dt/kv";
 import { encodeConfigPayload, renewSnapshot, type Member, type RenewState } from "@dt/raft";
+import { historyTerm, NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { argumentError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { requireQueue } from "../recovery/offline-kinds.ts";
-import { firstRevision, newHistory, readHistory } from "./history.ts";
+import { firstRevision, newHistory, readHistory, startOf } from "./history.ts";
 import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./new-directory.ts";
 import type { Omissions } from "./omissions.ts";
 import { placeRestored, restoredValue } from "./restored-groups.ts";
@@ -66,7 +67,10 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
     options.history === undefined
       ? newHistory(restored, Date.now())
       : readHistory(options.history, restored);
-  const groups = groupsOf(scan, placed, historyId, { ...options, members });
+  const groups = groupsOf(scan, withFirstTerms(scan, placed, historyId), historyId, {
+    ...options,
+    members,
+  });
   await makeDataDirectory({ path, clusterId, nodeId, historyId }, groups);
   return {
     cluster: clusterId,
@@ -80,6 +84,22 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   };
 }
 
+/** Every group starts a new history, also one that the backup lacks. A saved tree does so by moving its revisions instead. */
+function withFirstTerms(
+  { others }: BackupScan,
+  placed: ReadonlyMap<number, GroupEntry>,
+  historyId: Buffer,
+): ReadonlyMap<number, GroupEntry> {
+  const scanned = new Map(others.map((group) => [group.saved.newest.head.groupId, group]));
+  return new Map(
+    Array.from(placed, ([groupId, entry]) => {
+      const { tree = null, term = 0 } = scanned.get(groupId) ?? {};
+      const firstTerm = historyTerm(Math.max(term, entry.firstTerm ?? 0), startOf(historyId));
+      return [groupId, tree === null ? { ...entry, firstTerm } : entry];
+    }),
+  );
+}
+
 /** Returns this node's groups. The placement is the same whichever node is restored. */
 function groupsOf(
   { first, others }: BackupScan,
@@ -88,7 +108,8 @@ function groupsOf(
   options: RestoreOptions,
 ): NewGroupData[] {
   const newGroup = (group: ScannedGroup, entry: GroupEntry | null): NewGroupData => {
-    const { saved, level, term, tree, partition } = group;
+    const { saved, level, tree, partition } = group;
+    const term = Math.max(group.term, entry?.firstTerm ?? 0);
     const { groupId, meta } = saved.newest.head;
     const edit = entry === null ? (key: string) => restoredValue(placed, key) : undefined;
     const renew = (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> => {
@@ -99,11 +120,23 @@ function groupsOf(
       return isEmptied ? requireQueue(options).withoutMessages(chunks, meta.index) : chunks;
     };
     const voters = options.members.filter(({ nodeId }) => entry?.members.includes(nodeId) ?? true);
-    // A group that applies saved entries needs its sessions, and its first entry, which may set the feature level.
+    // A group that applies saved entries needs its sessions.
     const appliesLog = saved.lastIndex > meta.index;
-    const log = new RenewedLog(historyId, appliesLog ? null : firstConfiguration(voters));
+    // Only a snapshot can take the configuration. The first entry of a log may set the feature level.
+    const [start] = saved.parts;
+    const hasConfiguration =
+      !appliesLog && start?.isSnapshot() === true && start.head.meta.index > 0;
+    // The history id keeps the old nodes out, so no term has to.
+    const history =
+      entry === null && level >= NEW_HISTORY_LEVEL
+        ? { term: 0, startMs: startOf(historyId) }
+        : undefined;
+    const log = new RenewedLog(
+      historyId,
+      hasConfiguration ? firstConfiguration(voters, history) : null,
+    );
     const parts = renewParts(saved, log, appliesLog ? null : renew);
-    return { groupId, entry, level, term, parts, began: appliesLog ? voters : [] };
+    return { groupId, entry, level, term, parts, began: hasConfiguration ? [] : voters };
   };
   const own = others.flatMap((group) => {
     const entry = placed.get(group.saved.newest.head.groupId);
@@ -160,7 +193,10 @@ function checkNode({ clusterId, history, members, nodeId }: RestoreOptions): voi
 }
 
 /** Returns the initial configuration of a restored group: all members vote, and no old member remains. */
-function firstConfiguration(members: readonly Member[]): Buffer {
+function firstConfiguration(
+  members: readonly Member[],
+  history: Parameters<typeof encodeConfigPayload>[0]["history"],
+): Buffer {
   return encodeConfigPayload({
     members,
     voters: members.map(({ nodeId }) => nodeId),
@@ -171,5 +207,6 @@ function firstConfiguration(members: readonly Member[]): Buffer {
     leavesByItself: false,
     removed: [],
     isAbort: false,
+    history,
   });
 }

@@ -42,7 +42,7 @@ export class SavedLog {
 /** Rewrites a saved log for a restored group, with new members and a checksum chain unique to this restore. */
 export class RenewedLog {
   readonly #saved = new SavedLog();
-  /** Null leaves the configuration to the initial members. */
+  /** For a log that starts with a snapshot. Null leaves the configuration to the initial members. */
   readonly #membership: Buffer | null;
   readonly #firstChain: number;
   #chain = 0;
@@ -77,8 +77,7 @@ export class RenewedLog {
   /** Decodes the entries and rewrites them. */
   add(bytes: Buffer): EntryBatch[] {
     return this.#saved.add(bytes).map((batch) => {
-      const isFirst = this.#membershipIndex === 0;
-      const renewed = renewEntries(batch, this.#chain, isFirst ? this.#membership : null);
+      const renewed = renewEntries(batch, this.#chain);
       this.#membershipIndex ||= batch.firstIndex;
       this.#chain = renewed.chain;
       return renewed;

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
 import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessPlace } from "@dt/raft";
+import { historyTerm } from "@dt/raft/internal";
 import { askNodes, type NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
 import { retryUntil } from "../retry-until.ts";
@@ -289,7 +290,7 @@ export class GroupAdmin {
       whenSupported(timeoutMs, () => this.list()),
     ]);
     const { members = [], voters = [] } = configuration ?? {};
-    const firstId = idAfter(listed);
+    const firstId = Math.max(idAfter(listed), idAfterLost(listed, configuration?.history));
     const responses = await askNodes(
       this.#raft,
       members,
@@ -546,6 +547,21 @@ export class GroupAdmin {
 /** One above the highest id ever used. `listed` is in id order. */
 function idAfter(listed: readonly ListedGroup[]): number {
   return Math.max(CONFIG_GROUP_ID, listed.at(-1)?.groupId ?? 0) + 1;
+}
+
+/**
+ * A restore or a recovery can lose the newest groups. Running clients have cached their ids, and would send the messages of a lost
+ * topic to a new one. The ids therefore continue at the history's first term, which follows the clock.
+ */
+function idAfterLost(
+  listed: readonly ListedGroup[],
+  history: { readonly startMs: number } | undefined,
+): number {
+  // Below `NEW_HISTORY_LEVEL`, only the entries record the history.
+  return listed.reduce(
+    (id, { entry }) => (entry instanceof ServerError ? id : Math.max(id, entry.firstTerm ?? 0)),
+    history === undefined ? 0 : historyTerm(0, history.startMs),
+  );
 }
 
 /** `previous` is the removed incarnation that had this id, or null. */

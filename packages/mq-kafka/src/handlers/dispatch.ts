@@ -12,6 +12,7 @@ import { heartbeat, joinGroup, leaveGroup, syncGroup } from "./groups/membership
 import { offsetCommit, offsetDelete, offsetFetch } from "./groups/offsets.ts";
 import type { Caller, Handler, Origin } from "./handler.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
+import { offsetForLeaderEpoch } from "./leader-epochs.ts";
 import { listOffsets } from "./list-offsets.ts";
 import { saslAuthenticate, saslHandshake } from "./login.ts";
 import { describeCluster, metadata } from "./metadata.ts";
@@ -43,6 +44,7 @@ const HANDLERS: Readonly<Record<ApiName, Handler>> = {
   createTopics,
   deleteTopics,
   initProducerId,
+  offsetForLeaderEpoch,
   saslAuthenticate,
   deleteRecords,
   describeAcls,

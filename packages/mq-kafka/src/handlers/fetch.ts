@@ -21,9 +21,11 @@ import {
   type Caller,
   type TopicPart,
 } from "./handler.ts";
+import { epochOf, isFenced } from "./leader-epochs.ts";
 
 interface WantedPartition {
   readonly index: number;
+  readonly currentLeaderEpoch?: number;
   readonly fetchOffset: number;
   readonly maxBytes: number;
 }
@@ -39,6 +41,7 @@ interface FetchRequest {
 interface Part {
   readonly index: number;
   readonly groupId: number;
+  readonly currentLeaderEpoch: number;
   /** The offset of the next message to fetch. */
   offset: number;
   /** What remains of the partition's size limit. */
@@ -70,7 +73,7 @@ const MAX_STARVED_BYTES = 4 << 20;
 /** A leader exceeds the size of a poll by up to one batch. Asking for less avoids reading that batch twice. */
 const POLL_SHARE = 0.75;
 /** Positions in a batch. The length counts the bytes after `head`. */
-const Batch = { length: 8, head: 12, lastOffsetDelta: 23 } as const;
+const Batch = { length: 8, head: 12, leaderEpoch: 12, lastOffsetDelta: 23 } as const;
 /** The most partitions of one poll that are requested individually. */
 const MAX_SINGLE_POLLS = 128;
 /** The estimated time to poll one partition, in microseconds. */
@@ -157,7 +160,7 @@ async function toParts(
   const seen = new Set<number>();
   const topics = await eachPartition(
     wanted,
-    (name, { index, fetchOffset: offset, maxBytes }): Part | null => {
+    (name, { index, currentLeaderEpoch = -1, fetchOffset: offset, maxBytes }): Part | null => {
       const groupId = groupOf(host, name, index);
       if (groupId !== null && seen.has(groupId)) {
         return null;
@@ -170,6 +173,7 @@ async function toParts(
       return {
         index,
         groupId: groupId ?? 0,
+        currentLeaderEpoch,
         offset,
         roomBytes: maxBytes,
         errorCode,
@@ -344,17 +348,22 @@ function take(fetching: Fetching, parts: readonly Part[], fetched: Fetched): voi
     if (found === undefined || found.outcome === PartOutcome.elsewhere) {
       continue;
     }
+    const { historyTerm = 0 } = found;
+    if (isFenced(part.currentLeaderEpoch, historyTerm)) {
+      part.errorCode = ErrorCode.fencedLeaderEpoch;
+      continue;
+    }
     part.errorCode = found.outcome === PartOutcome.ok ? ErrorCode.none : ErrorCode.offsetOutOfRange;
     part.startOffset = found.startOffset;
     part.nextOffset = found.nextOffset;
     if (isKept && found.bytes.length > 0) {
-      append(fetching, part, found.bytes);
+      append(fetching, part, found.bytes, epochOf(fetching.host, historyTerm));
     }
   }
 }
 
 /** Adds the batches that fit. A first batch may exceed the limit of its partition or response, so that consumers advance. */
-function append(fetching: Fetching, part: Part, batches: Buffer): void {
+function append(fetching: Fetching, part: Part, batches: Buffer, epoch: number): void {
   let end = 0;
   while (end < batches.length) {
     const size = Batch.head + batches.readInt32BE(end + Batch.length);
@@ -362,6 +371,9 @@ function append(fetching: Fetching, part: Part, batches: Buffer): void {
     if (!fitsPart || (fetching.bytes > 0 && fetching.bytes + size > fetching.maxBytes)) {
       fetching.isFull = true;
       break;
+    }
+    if (epoch >= 0) {
+      batches.writeInt32BE(epoch, end + Batch.leaderEpoch);
     }
     part.offset = readUint64(batches, end) + batches.readInt32BE(end + Batch.lastOffsetDelta) + 1;
     part.roomBytes -= size;

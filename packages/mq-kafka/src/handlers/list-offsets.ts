@@ -3,6 +3,7 @@ import { findMessageTime } from "@dt/mq/internal";
 import type { KafkaHost } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
+import { knownEpoch } from "./leader-epochs.ts";
 
 /** A lookup by time reads a batch, so fewer of them run concurrently. */
 const LOOKUP_WIDTH = 32;
@@ -36,10 +37,11 @@ export async function listOffsets(
           return { ...nothing, errorCode: ErrorCode.unsupportedVersion };
         }
         try {
+          const leaderEpoch = knownEpoch(host, groupId);
           const target = toSeekTarget(timestamp);
           const offset = await findOffset(host, groupId, target);
           if (typeof target === "string") {
-            return { ...nothing, offset, errorCode: ErrorCode.none };
+            return { ...nothing, offset, leaderEpoch, errorCode: ErrorCode.none };
           }
           const { parts } = await host.channel.call(
             MqCommand.fetch,
@@ -57,6 +59,7 @@ export async function listOffsets(
                 ...nothing,
                 timestamp: await findMessageTime(batch, offset),
                 offset,
+                leaderEpoch,
                 errorCode: ErrorCode.none,
               };
         } catch (error) {

@@ -11,6 +11,7 @@ import {
   type Caller,
   type TopicPart,
 } from "./handler.ts";
+import { knownEpoch } from "./leader-epochs.ts";
 import { clusterOperations, NOT_ASKED, topicOperations } from "./operations.ts";
 import { mayCreate } from "./permissions.ts";
 import { isTopicName, namesById, NO_TOPIC_ID, topicIdOf } from "./topic-identity.ts";
@@ -156,7 +157,7 @@ function partitionOf(
     errorCode: isLost ? ErrorCode.leaderNotAvailable : ErrorCode.none,
     index,
     leaderId: isLost ? -1 : leaderId,
-    leaderEpoch: -1,
+    leaderEpoch: knownEpoch(host, groupId),
     // Tools take the first replica for the preferred leader.
     replicaNodes: all.toSorted((a, b) => Number(b === leader) - Number(a === leader)),
     isrNodes: inSync,

@@ -528,6 +528,32 @@ export const Apis = {
     producerId: int64
     producerEpoch: int16`,
   ),
+  offsetForLeaderEpoch: api(
+    23,
+    "OffsetForLeaderEpoch",
+    [2, 4, 4], // 2 librdkafka, 4 Java
+    `
+    replicaId: int32 3+
+    topics: [
+      name: string
+      partitions: [
+        index: int32
+        currentLeaderEpoch: int32
+        leaderEpoch: int32
+      ]
+    ]`,
+    `
+    throttleTimeMs: int32
+    topics: [
+      name: string
+      partitions: [
+        errorCode: int16
+        index: int32
+        leaderEpoch: int32
+        endOffset: int64
+      ]
+    ]`,
+  ),
   describeAcls: api(
     29,
     "DescribeAcls",

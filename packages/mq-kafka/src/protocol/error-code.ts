@@ -44,6 +44,7 @@ export const ErrorCode = {
   groupInUse: 68,
   unknownGroup: 69,
   unknownFetchSession: 70,
+  fencedLeaderEpoch: 74,
   fencedInstance: 82,
   groupSubscribed: 86,
   invalidRecord: 87,

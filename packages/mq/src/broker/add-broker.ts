@@ -6,6 +6,7 @@ import { addTopicCommands } from "../server/topic-commands.ts";
 import { COORDINATOR_OPTIONS } from "../topic/coordinators.ts";
 import { auditCoordinator, auditPartition, auditSchedules } from "./audited-commands.ts";
 import { LocalTopics } from "./local-topics.ts";
+import { publishHistories } from "./published-histories.ts";
 import { addSchedules } from "./schedules/schedule-commands.ts";
 import { SpaceReserve } from "./space-reserve.ts";
 import { groupGuard, guardTopic, requireCurrentAcl } from "./topic-acl.ts";
@@ -54,6 +55,7 @@ export function addBroker(node: OpenNode): Broker {
   };
   const partition: GroupKind = (groupId): GroupParts => {
     let log: { roll(): void } | null = null;
+    let leaderTerm: number | null = null;
     const parts = partitions.parts(() => topics.optionsOf(groupId), {
       confirmOptions: () =>
         new Promise((resolve, reject) => {
@@ -72,6 +74,19 @@ export function addBroker(node: OpenNode): Broker {
     });
     return {
       ...parts,
+      onLeading: (term) => {
+        leaderTerm = term;
+        parts.onLeading(term);
+        if (term !== null) {
+          void publishHistories(
+            node,
+            topics,
+            groupId,
+            parts.stateMachine,
+            () => leaderTerm === term,
+          );
+        }
+      },
       onLog: (opened) => void (log = opened),
       onStopped: (_reason) => partitions.forgetStopped(groupId),
       options: PARTITION_OPTIONS,

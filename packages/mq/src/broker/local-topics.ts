@@ -4,6 +4,7 @@ import { valuesIn, type KvStateMachine } from "@dt/kv";
 import { changedValuesIn } from "@dt/kv/internal";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
+import type { Histories } from "../history.ts";
 import {
   CHUNK_OVERHEAD_BYTES,
   DEFAULT_PARTITION_OPTIONS,
@@ -13,6 +14,7 @@ import {
 import type { TopicSource } from "../server/topic-commands.ts";
 import { COORDINATORS, decodeCoordinators } from "../topic/coordinators.ts";
 import { decodeTopicEntry, optionsOfTopic } from "../topic/topic-entry.ts";
+import { PublishedHistories } from "./published-histories.ts";
 
 interface KnownTopic {
   readonly revision: number;
@@ -32,6 +34,7 @@ export class LocalTopics implements TopicSource {
   #sorted: readonly TopicInfo[] | null = null;
   readonly #byGroup = new Map<number, KnownTopic>();
   #coordinators: { revision: number; groupIds: readonly number[] } = { revision: -1, groupIds: [] };
+  readonly #histories = new PublishedHistories();
   #seenRevision = -1;
   #revision = 0;
 
@@ -68,6 +71,11 @@ export class LocalTopics implements TopicSource {
       this.#coordinators = { revision: directory.revision, groupIds };
     }
     return this.#coordinators.groupIds;
+  }
+
+  /** @internal */
+  histories(): ReadonlyMap<number, Histories> {
+    return this.#histories.read(this.#stateMachine);
   }
 
   /** Returns the topic of a partition's raft group, or an empty string if it is not known yet. */

@@ -28,7 +28,8 @@ export async function planOffsets(
       continue;
     }
     const entries = [...state.groups].flatMap(([group, { positions }]) => {
-      const lowered = [...positions].flatMap(([name, { offset, metadata: text, groupId: id }]) => {
+      const lowered = [...positions].flatMap(([name, position]) => {
+        const { offset, metadata: text, groupId: id, historyTerm } = position;
         const found = known.find((each) =>
           id === undefined
             ? name === partitionName(each.topic, each.partition ?? -1)
@@ -38,7 +39,13 @@ export async function planOffsets(
           return [];
         }
         rewinds.push({ ...found, group, offset });
-        return [[name, { offset: found.end, metadata: text, groupId: found.groupId }] as const];
+        const history = historyTerm === undefined ? {} : { historyTerm };
+        return [
+          [
+            name,
+            { offset: found.end, metadata: text, groupId: found.groupId, ...history },
+          ] as const,
+        ];
       });
       return lowered.length === 0 ? [] : state.seekEntries(group, lowered);
     });

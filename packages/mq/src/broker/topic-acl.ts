@@ -17,6 +17,7 @@ const REQUIRED_PERMISSIONS: ReadonlyMap<number, Permission> = new Map([
   [MqCommand.fetch, "read"],
   [MqCommand.find, "read"],
   [MqCommand.describe, "read"],
+  [MqCommand.histories, "read"],
   [MqCommand.take, "read"],
   [MqCommand.settle, "read"],
   [MqCommand.awaitWork, "read"],

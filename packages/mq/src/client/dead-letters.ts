@@ -7,9 +7,11 @@ import { MqCommand } from "../command/numbers.ts";
 import { decodeLost, encodeLost, MAX_LETTERS } from "../command/work.ts";
 import type { Delivery, StoredRun } from "../delivery.ts";
 import { MqError } from "../errors.ts";
+import { historyName, historyTermOf, type Histories } from "../history.ts";
 import { required } from "../required.ts";
 import type { ChannelCallOptions, MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
+import { findHistories } from "./consumer/find-offset.ts";
 import { MessageReader } from "./consumer/read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "./consumer/received-message.ts";
 import {
@@ -165,15 +167,30 @@ export class DeadLetters {
   }
 
   /** Returns each partition's offsets and its number of retried or removed messages, which is null for a leader of an earlier version. */
-  async describe(topic: string): Promise<(Span & { readonly marked: number | null })[]> {
+  async describe(
+    topic: string,
+  ): Promise<(Span & { readonly marked: number | null; readonly history: string })[]> {
     const calls = new QueueCalls(this.#channel, this.#topics, topic, "any");
     const spans = await this.#spans(topic, DEFAULTS);
     return Promise.all(
       spans.map(async (span) => {
         const marked = await calls.call(span.groupId, "countRetried", {}).catch(unlessLevel);
-        return { ...span, marked };
+        const histories = await findHistories(this.#channel, span.groupId);
+        return { ...span, marked, history: historyName(span.groupId, historyTermOf(histories)) };
       }),
     );
+  }
+
+  /** Rejects with DT_MQ_PARTITION_UNKNOWN. */
+  async historiesOf(
+    topic: string,
+    partition: number,
+  ): Promise<{ readonly groupId: number; readonly histories: Histories }> {
+    const groupId = (await this.#groupsOf(topic))[partition];
+    if (groupId === undefined) {
+      throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
+    }
+    return { groupId, histories: await findHistories(this.#channel, groupId) };
   }
 
   /** Returns the offsets that were neither retried nor removed. */

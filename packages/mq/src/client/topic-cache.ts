@@ -18,7 +18,7 @@ export class TopicCache {
   readonly groupId: number;
   readonly #channel: MqChannel;
   readonly #topics = new Map<string, Lookup>();
-  /** The coordinator groups never change. */
+  /** The coordinator groups change only if a restore or a recovery loses them. */
   #coordinators: Promise<readonly number[]> | null = null;
 
   constructor(channel: MqChannel, groupId: number) {
@@ -58,6 +58,10 @@ export class TopicCache {
   /** Invalidates a cached topic. */
   forget(name: string): void {
     this.#topics.delete(name);
+  }
+
+  forgetCoordinators(): void {
+    this.#coordinators = null;
   }
 
   all(): Promise<readonly TopicInfo[]> {

@@ -53,6 +53,8 @@ export interface FoundPart {
   readonly outcome: PartOutcome;
   readonly startOffset: number;
   readonly nextOffset: number;
+  /** Identifies the partition's history. Absent or 0 unless the partition was restored or recovered. */
+  readonly historyTerm?: number;
   readonly batches: readonly FoundBatch[];
 }
 
@@ -74,6 +76,8 @@ const WANTED_BYTES = 12;
 export const MAX_FETCH_PARTS = 4096;
 /** The size of a partition's header in a response. */
 const FOUND_BYTES = 25;
+/** The outcome of a header that only carries a history term. */
+const HISTORY_OUTCOME = 255;
 
 /** `u32 max bytes · u32 milliseconds`, then `u32 group · u64 offset` for each partition. */
 export function encodeFetch(
@@ -113,6 +117,9 @@ export function readFetch(body: Buffer, start: number, end: number): FetchReques
 /**
  * `u32 node`, then for each partition `u32 group · u8 outcome · u64 start offset · u64 next offset · u32 bytes`
  * and its batches. The batches are as produced, except for their base offset and leader epoch.
+ *
+ * Each history term above 0 follows as a further header: `u32 position of its partition · u8 255 · u64 0 · u64 term · u32 0`.
+ * Earlier clients read only as many partitions as they have asked for.
  */
 export function encodeFetchReply(writer: ByteWriter, { nodeId, parts }: FetchReply): void {
   writer.u32(nodeId);
@@ -130,6 +137,16 @@ export function encodeFetchReply(writer: ByteWriter, { nodeId, parts }: FetchRep
       writer.range(bytes, BROKER_FIELDS_BYTES, bytes.length);
     }
     writer.buf.writeUInt32BE(writer.pos - lengthAt - 4, lengthAt);
+  }
+  for (let at = 0; at < parts.length; at++) {
+    const { historyTerm = 0 } = parts[at] as FoundPart;
+    if (historyTerm > 0) {
+      writer.u32(at);
+      writer.u8(HISTORY_OUTCOME);
+      writer.u64(0);
+      writer.u64(historyTerm);
+      writer.u32(0);
+    }
   }
 }
 
@@ -150,7 +167,7 @@ export function decodeFetchReply(body: Buffer, start: number, end: number): Fetc
   body.copy(copy, 0, start, end);
   const parts: FetchedPart[] = [];
   let at = 4;
-  while (at + FOUND_BYTES <= copy.length) {
+  while (at + FOUND_BYTES <= copy.length && copy[at + 4] !== HISTORY_OUTCOME) {
     const batchesAt = at + FOUND_BYTES;
     const next = batchesAt + copy.readUInt32BE(at + 21);
     parts.push({
@@ -161,6 +178,13 @@ export function decodeFetchReply(body: Buffer, start: number, end: number): Fetc
       bytes: copy.subarray(batchesAt, next),
     });
     at = next;
+  }
+  for (; at + FOUND_BYTES <= copy.length; at += FOUND_BYTES) {
+    const part: { historyTerm?: number } | undefined = parts[copy.readUInt32BE(at)];
+    if (part === undefined) {
+      break;
+    }
+    part.historyTerm = readUint64(copy, at + 13);
   }
   if (at !== copy.length) {
     throw new MqError({ code: "DT_MQ_BAD_REPLY" });

@@ -30,6 +30,7 @@ export const MqCommand = {
   changeJobs: 123,
   manageQueue: 124,
   removeLetters: 125,
+  histories: 126,
   schedules: 127,
 } as const;
 

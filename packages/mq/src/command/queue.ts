@@ -1,6 +1,7 @@
 import { crc32 } from "node:zlib";
 import type { ByteWriter } from "@dt/codec";
 import { is, type Rule, type Rules } from "@dt/codec/internal";
+import { HISTORY_NAME } from "../history.ts";
 import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "./numbers.ts";
 import { decodeWhole, JOB_STATES, MAX_PAUSE_MS, readList, type JobStatus } from "./work.ts";
 
@@ -116,6 +117,8 @@ export interface ListedJob extends Omit<JobStatus, "state"> {
   /** The result of a finished job, as in `SettledJob`. */
   readonly result?: string | undefined;
   readonly durationMs?: number | undefined;
+  /** See `JobRef`. Earlier versions send none. */
+  readonly history?: string;
   readonly offset: number;
   readonly lastError: string | null;
   /** JSON. */
@@ -138,7 +141,7 @@ export interface JobList {
 }
 
 /** The request and the response of each operation. */
-export interface QueueOperations {
+interface QueueOperations {
   /** Every command accepts it. */
   probe: [object, { readonly exists: boolean; readonly hasOthers: boolean }];
   /** `isDetailed` reads due times from the log, and adds `details`. Earlier versions ignore it. */
@@ -193,8 +196,12 @@ export interface QueueOperations {
 
 export type QueueOp = keyof QueueOperations;
 export type QueueReply<Op extends QueueOp> = QueueOperations[Op][1];
+/** `history` is the `JobRef.history` of the request's offsets. Earlier versions ignore it. */
+export type QueueFields<Op extends QueueOp> = QueueOperations[Op][0] & {
+  readonly history?: string | undefined;
+};
 export type QueueRequest<Ops extends QueueOp = QueueOp> = {
-  [Op in Ops]: { readonly op: Op; readonly queue: string } & QueueOperations[Op][0];
+  [Op in Ops]: { readonly op: Op; readonly queue: string } & QueueFields<Op>;
 }[Ops];
 
 const OFFSET = is.integer(0);
@@ -300,7 +307,13 @@ export function readQueueRequest(command: number, body: Buffer): QueueRequest | 
     "a name",
     (name: unknown) => typeof name === "string" && name !== "" && name.length <= 249,
   );
-  if (!is.shape({ op: is.oneOf(...Object.keys(OPERATIONS)), queue })(request, "", [])) {
+  if (
+    !is.shape({ op: is.oneOf(...Object.keys(OPERATIONS)), queue, history: HISTORY_NAME })(
+      request,
+      "",
+      [],
+    )
+  ) {
     return null;
   }
   const [own, rules] = OPERATIONS[request.op];

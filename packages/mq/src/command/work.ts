@@ -26,6 +26,9 @@ export const MAX_ID_BYTES = 64 << 10;
 /** Also the maximum lease. */
 export const MAX_PAUSE_MS = 366 * 24 * 3_600_000;
 
+/** The `tries` of a delivered job include its history term, multiplied by this. */
+export const LEASES_PER_HISTORY: number = 2 ** 21;
+
 /** A worker's request for jobs. */
 export interface TakeRequest {
   readonly queue: string;

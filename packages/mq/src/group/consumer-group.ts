@@ -27,6 +27,8 @@ export interface GroupMember {
   readonly sessionTimeoutMs: number;
   /** The group expires after it has been unused for this long. Default 7 days. */
   readonly forgetAfterMs?: number;
+  /** The member notices a partition's new history, and commits history terms. Earlier versions do neither. @internal */
+  readonly tracksHistory?: boolean;
 }
 
 /** A group's committed offset in one partition. */
@@ -40,6 +42,8 @@ export interface GroupPosition {
   readonly sentAs?: number;
   /** The partition's raft group. A recreated topic has different raft groups, which invalidates the position. */
   readonly groupId?: number;
+  /** The history of the partition that the offset belongs to. Default: the first. @internal */
+  readonly historyTerm?: number;
 }
 
 /** The partitions that one member owns. */
@@ -79,7 +83,7 @@ export class ConsumerGroup {
   readonly positions: Map<PartitionName, GroupPosition>;
   /** Incremented whenever the owners or the target assignment change. */
   version: number;
-  /** Incremented when a partition gets its first offset, loses it, or gets one for another raft group. Not replicated. */
+  /** Incremented when a partition gets its first offset, loses it, or gets one for another raft group or history. Not replicated. */
   positionsVersion = 0;
   /** The log timestamp of the group's last use. */
   usedMs: number;
@@ -190,7 +194,11 @@ export class ConsumerGroup {
 
   commit(name: PartitionName, position: GroupPosition): void {
     const before = this.positions.get(name);
-    if (before === undefined || before.groupId !== position.groupId) {
+    if (
+      before === undefined ||
+      before.groupId !== position.groupId ||
+      before.historyTerm !== position.historyTerm
+    ) {
       this.positionsVersion++;
     }
     this.positions.set(name, position);

@@ -10,6 +10,9 @@ const OLD: GroupOutcome = Object.freeze({ code: "DT_MQ_GENERATION", refused: [] 
 const IN_USE: GroupOutcome = Object.freeze({ code: "DT_MQ_GROUP_IN_USE", refused: [] });
 const PROTOCOL: GroupOutcome = Object.freeze({ code: "DT_MQ_GROUP_PROTOCOL", refused: [] });
 
+/** The positions in one entry of a seek. Each can have 4 KiB of metadata. */
+const SEEK_POSITIONS = 100;
+
 /** The consumer groups of one coordinator. */
 export class CoordinatorState implements StateMachine<GroupOutcome> {
   readonly groups = new Map<string, ConsumerGroup>();
@@ -34,14 +37,26 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
     return bizType === GROUP_CHANGE;
   }
 
-  /**
-   * The log entries that set committed offsets of a group. They remove its members first, because only a group without
-   * members accepts such a commit.
-   */
+  /** `seekChanges` as log entries. */
   seekEntries(
     group: string,
     positions: readonly (readonly [PartitionName, GroupPosition])[],
   ): { readonly bizType: number; readonly payload: Buffer }[] {
+    return this.seekChanges(group, positions).map((change) => ({
+      bizType: GROUP_CHANGE,
+      payload: Buffer.from(JSON.stringify(change)),
+    }));
+  }
+
+  /**
+   * The changes that set committed offsets of a group. They remove its members first, because only a group without
+   * members accepts such a commit.
+   * @internal
+   */
+  seekChanges(
+    group: string,
+    positions: readonly (readonly [PartitionName, GroupPosition])[],
+  ): GroupChange[] {
     const { members, classic } = this.groups.get(group) ?? new ConsumerGroup();
     const changes = Array.from(members.keys(), (memberId): GroupChange => ({
       kind: "leave",
@@ -52,11 +67,15 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
       const empty = { ...classic, generation: classic.generation + 1, leaderId: "", members: [] };
       changes.push({ kind: "classic", group, classic: empty });
     }
-    changes.push({ kind: "commit", group, memberId: "", positions });
-    return changes.map((change) => ({
-      bizType: GROUP_CHANGE,
-      payload: Buffer.from(JSON.stringify(change)),
-    }));
+    for (let at = 0; at === 0 || at < positions.length; at += SEEK_POSITIONS) {
+      changes.push({
+        kind: "commit",
+        group,
+        memberId: "",
+        positions: positions.slice(at, at + SEEK_POSITIONS),
+      });
+    }
+    return changes;
   }
 
   takeSnapshot(): SnapshotSource {

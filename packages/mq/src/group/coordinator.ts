@@ -37,6 +37,7 @@ import {
   type Shares,
 } from "./group-request.ts";
 import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-permissions.ts";
+import { OffsetRewinder } from "./offset-rewinder.ts";
 import { CONSUMER } from "./subscription.ts";
 import { isPattern, matcherOf } from "./topic-names.ts";
 import { timeOf } from "../group-time.ts";
@@ -92,6 +93,9 @@ export class Coordinator {
   /** When to retry expiring each group. */
   readonly #forgetMs = new Map<string, number>();
   readonly #classic: ClassicHandler;
+  readonly #rewinder: OffsetRewinder;
+  /** The groups whose members are being evicted, or whose offsets are being stored, because of a new history. */
+  readonly #rewinding = new Set<string>();
   #waiting: Waiting[] = [];
   /** The version of each group and the revision of the topics at which its partition counts were last found correct. */
   readonly #counted = new WeakMap<ConsumerGroup, string>();
@@ -115,6 +119,7 @@ export class Coordinator {
     this.#state = state;
     this.#topics = topics;
     this.#guard = guard;
+    this.#rewinder = new OffsetRewinder(topics);
     state.onChange = () => this.#respondToHeartbeats();
     this.#classic = new ClassicHandler({
       stored: (name) => this.#find(name)?.classic ?? null,
@@ -344,9 +349,11 @@ export class Coordinator {
 
   #commit(request: IncomingRequest, message: GroupChange & { kind: "commit" }): void {
     this.#touch(message.group, message.memberId);
+    const known = this.#find(message.group);
     const positions = message.positions.map(([name, position]) => {
       const groupId = position.groupId ?? this.#groupOf(name);
-      return [name, groupId === undefined ? position : { ...position, groupId }] as const;
+      const placed = groupId === undefined ? position : { ...position, groupId };
+      return [name, this.#rewinder.stamp(known, message.memberId, [name, placed])] as const;
     });
     this.#change(request, { ...message, kind: "commit", positions }, ({ refused }) =>
       request.reply(encodeJson, { refused } satisfies CommitReply),
@@ -408,6 +415,7 @@ export class Coordinator {
     const nowMs = performance.now();
     const waitingIds = new Set(this.#waiting.map(({ heartbeat }) => heartbeat.memberId));
     for (const [group, known] of this.#state.groups) {
+      this.#rewind(group, known);
       if ((known.classic?.members.length ?? 0) > 0) {
         // Load groups from an earlier leader's term, so that their dead members expire.
         this.#classic.find(group);
@@ -421,6 +429,28 @@ export class Coordinator {
       if (!known.hasMembers) {
         this.#forget(group, known, nowMs);
       }
+    }
+  }
+
+  /** Evicts members that cannot notice a partition's new history. They rejoin, and continue from the lowered offsets. */
+  #rewind(group: string, known: ConsumerGroup): void {
+    const due = this.#rewinding.has(group) ? [] : this.#rewinder.due(known);
+    if (due.length === 0) {
+      return;
+    }
+    this.#rewinding.add(group);
+    const changes = this.#state.seekChanges(group, due);
+    let left = changes.length;
+    // The next check repeats whatever has failed.
+    const end = (): void => {
+      if (--left === 0) {
+        this.#rewinding.delete(group);
+        this.#classic.forget(group);
+      }
+    };
+    // They bypass the queue of rebalances, so that no join comes before the commit.
+    for (const change of changes) {
+      this.#propose(change, { succeed: end, fail: end }, false);
     }
   }
 
@@ -501,10 +531,13 @@ export class Coordinator {
         ? []
         : {
             group: name,
-            members: Array.from(known.members.values(), (member) => {
-              const { held, revoked } = known.sharesOf(member.memberId);
-              return { ...member, partitions: [...held, ...revoked] };
-            }),
+            members: Array.from(
+              known.members.values(),
+              ({ tracksHistory: _internal, ...member }) => {
+                const { held, revoked } = known.sharesOf(member.memberId);
+                return { ...member, partitions: [...held, ...revoked] };
+              },
+            ),
             positions: this.#positionsOf(known, known.positions.keys()),
             classic: this.#describeClassic(name),
           };
@@ -527,7 +560,9 @@ export class Coordinator {
       const position = known.positions.get(name);
       const groupId = position?.groupId;
       const isValid = groupId === undefined || groupId === (this.#groupOf(name) ?? groupId);
-      return position !== undefined && isValid ? [[name, position] as const] : [];
+      return position !== undefined && isValid
+        ? [[name, this.#rewinder.current(name, position)] as const]
+        : [];
     });
   }
 
@@ -609,12 +644,13 @@ export class Coordinator {
   #propose(
     change: GroupChange,
     proposal: Proposal<GroupOutcome> = { succeed: () => {}, fail: () => {} },
+    mayWait: boolean = REBALANCING.has(change.kind),
   ): void {
     const payload = Buffer.from(JSON.stringify(change));
     // A proposal queued during a leadership transfer could otherwise undo a change that another
     // leader has acknowledged.
     const onlyInTerm = this.#term ?? undefined;
-    if (!REBALANCING.has(change.kind)) {
+    if (!mayWait) {
       this.#group.propose(GROUP_CHANGE, payload, 0, payload.length, { ...proposal, onlyInTerm });
       return;
     }

@@ -102,6 +102,7 @@ function isPosition(value: unknown): boolean {
     typeof position["metadata"] === "string" &&
     position["metadata"].length <= MAX_METADATA &&
     isCount(position["groupId"] ?? 0) &&
+    isCount(position["historyTerm"] ?? 0) &&
     isCount(position["leaderEpoch"] ?? 0) &&
     [undefined, -1, -2].includes(position["sentAs"] as number | undefined)
   );

@@ -184,7 +184,7 @@ export class CompactedLog {
   }
 }
 
-function writeRows<K extends string>(
+export function writeRows<K extends string>(
   out: ByteWriter,
   fields: readonly K[],
   rows: readonly Record<K, number>[],
@@ -195,7 +195,10 @@ function writeRows<K extends string>(
   }
 }
 
-function readRows<K extends string>(input: ByteReader, fields: readonly K[]): Record<K, number>[] {
+export function readRows<K extends string>(
+  input: ByteReader,
+  fields: readonly K[],
+): Record<K, number>[] {
   const rows: Record<K, number>[] = [];
   for (let left = input.varint(); left > 0; left--) {
     rows.push(readFields(fields, () => input.varint()));

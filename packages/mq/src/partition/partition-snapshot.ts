@@ -1,7 +1,9 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
 import { messageOf } from "@dt/codec/internal";
+import { NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { MqError } from "../errors.ts";
-import { CompactedLog } from "./compacted-log.ts";
+import type { Histories } from "../history.ts";
+import { CompactedLog, readRows, writeRows } from "./compacted-log.ts";
 import type { OffsetIndexEntry, OffsetIndex } from "./offset-index.ts";
 import type { KnownProducer, StoredBatch, ProducerTable } from "./producer-table.ts";
 import { readQueues, writeQueues } from "./queue-snapshot.ts";
@@ -13,6 +15,7 @@ interface StoredPartition {
   readonly producers: ProducerTable;
   readonly queues: WorkQueues;
   compacted: CompactedLog;
+  histories: Histories;
   startOffset: number;
   nextOffset: number;
   bytes: number;
@@ -25,16 +28,20 @@ interface StoredPartition {
 const VERSION = 1;
 /** Adds the index of compacted messages at the end. Only a partition that compaction has written to uses it. */
 const COMPACTED_VERSION = 2;
+/** Adds the histories after that. Only a partition that was restored or recovered uses it. */
+const HISTORIES_VERSION = 3;
+const HISTORY_FIELDS = ["term", "offset", "timestampMs"] as const;
 
 /**
  * Layout: `u8 version`, start offset, next offset, bytes, message timestamp, append timestamp,
  * retained index; the offset index with its spacing; producers; work queues. Integers are varints,
  * signed where a value can be -1. Index entries are delta-encoded.
  */
-export function encodePartition(state: StoredPartition): Buffer {
+export function encodePartition(state: StoredPartition, level: number = NEW_HISTORY_LEVEL): Buffer {
   const out = new ByteWriter(4096);
   const isCompacted = state.compacted.lastIndex > 0;
-  out.u8(isCompacted ? COMPACTED_VERSION : VERSION);
+  const hasHistories = state.histories.length > 0 && level >= NEW_HISTORY_LEVEL;
+  out.u8(hasHistories ? HISTORIES_VERSION : isCompacted ? COMPACTED_VERSION : VERSION);
   out.varint(state.startOffset);
   out.varint(state.nextOffset);
   out.varint(state.bytes);
@@ -65,8 +72,11 @@ export function encodePartition(state: StoredPartition): Buffer {
     }
   }
   writeQueues(out, state.queues.all);
-  if (isCompacted) {
+  if (isCompacted || hasHistories) {
     state.compacted.write(out);
+  }
+  if (hasHistories) {
+    writeRows(out, HISTORY_FIELDS, state.histories);
   }
   return out.buf.subarray(0, out.pos);
 }
@@ -78,7 +88,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
   const input = new ByteReader().attach(bytes, 0, bytes.length);
   try {
     const version = input.u8();
-    if (version !== VERSION && version !== COMPACTED_VERSION) {
+    if (version < VERSION || version > HISTORIES_VERSION) {
       throw new RangeError(`unsupported snapshot version ${version}`);
     }
     const startOffset = input.varint();
@@ -92,6 +102,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
     const producers = readProducers(input);
     const queues = readQueues(input);
     const compacted = version === VERSION ? new CompactedLog() : CompactedLog.read(input);
+    const histories = version === HISTORIES_VERSION ? readRows(input, HISTORY_FIELDS) : [];
     input.expectEnd();
     const counts = {
       startOffset,
@@ -103,6 +114,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
     };
     Object.assign(state, counts);
     state.compacted = compacted;
+    state.histories = histories;
     state.marks.restore(entries, spacingBytes);
     state.producers.restore(producers);
     state.queues.restore(queues);

@@ -1,9 +1,11 @@
 // Hot path: per batch. Bench: apps/bench mq. No closures, no promises, no views.
 import { readUint64 } from "@dt/codec";
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
+import type { HistoryStart } from "@dt/raft/internal";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
 import { COMPACTION_LEVEL, EntryKind } from "../command/numbers.ts";
 import type { QueueSummary } from "../command/work.ts";
+import { historyTermOf, type Histories } from "../history.ts";
 import { CompactedLog } from "./compacted-log.ts";
 import { OffsetIndex } from "./offset-index.ts";
 import { decodePartition, encodePartition } from "./partition-snapshot.ts";
@@ -25,6 +27,8 @@ export class PartitionState implements StateMachine<number> {
   readonly queues: WorkQueues = new WorkQueues();
   /** @internal */
   compacted: CompactedLog = new CompactedLog();
+  /** @internal */
+  histories: Histories = [];
   /** The offset of the oldest available message. */
   startOffset = 0;
   /** The offset that the next message will get. */
@@ -69,6 +73,13 @@ export class PartitionState implements StateMachine<number> {
       );
     }
     this.onChange?.();
+  }
+
+  /** No entry's result depends on the histories, so replicas of all feature levels record them. @internal */
+  startHistory({ term, timestampMs, isLate }: HistoryStart): void {
+    if (!isLate && term > historyTermOf(this.histories)) {
+      this.histories = [...this.histories, { term, offset: this.nextOffset, timestampMs }];
+    }
   }
 
   accepts(bizType: number, level: number = COMPACTION_LEVEL): boolean {
@@ -122,8 +133,8 @@ export class PartitionState implements StateMachine<number> {
     this.#trim(this.nextOffset, index + 1);
   }
 
-  takeSnapshot(): SnapshotSource {
-    let rest: Buffer | null = encodePartition(this);
+  takeSnapshot(level?: number): SnapshotSource {
+    let rest: Buffer | null = encodePartition(this, level);
     return {
       next(maxBytes) {
         const chunk = rest?.subarray(0, maxBytes) ?? null;

@@ -1,7 +1,9 @@
 // Hot path: per batch. No closures, no promises.
 import { failRequest, type RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { encodeOffset } from "../command/offset.ts";
+import { encodeOffset, encodeProduced } from "../command/offset.ts";
+import { historyTermOf } from "../history.ts";
+import type { PartitionState } from "../partition/partition-state.ts";
 import type { BatchWaiter } from "./produce/batch-waiter.ts";
 import { rejectRequest, type RejectionCode } from "../rejection.ts";
 
@@ -9,14 +11,26 @@ import { rejectRequest, type RejectionCode } from "../rejection.ts";
 export class OffsetProposal implements BatchWaiter {
   readonly isResuming: boolean;
   readonly #request: IncomingRequest;
+  readonly #state: PartitionState | null;
 
-  constructor(request: IncomingRequest, isResuming: boolean = false) {
+  /** With `state`, the response includes the history term. */
+  constructor(
+    request: IncomingRequest,
+    isResuming: boolean = false,
+    state: PartitionState | null = null,
+  ) {
+    this.#state = state;
     this.isResuming = isResuming;
     this.#request = request;
   }
 
   succeed(offset: number): void {
-    this.#request.reply(encodeOffset, offset);
+    const historyTerm = this.#state === null ? 0 : historyTermOf(this.#state.histories);
+    if (historyTerm === 0) {
+      this.#request.reply(encodeOffset, offset);
+    } else {
+      this.#request.reply(encodeProduced, { offset, historyTerm });
+    }
   }
 
   fail(error: RaftError): void {

@@ -1,7 +1,7 @@
 import { failRequest, RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { readUint64, writeUint64 } from "@dt/codec";
-import { encodeOffset } from "../command/offset.ts";
+import { encodeOffset, wantsHistory } from "../command/offset.ts";
 import { readFetch } from "../command/fetch.ts";
 import { encodeSummary } from "../command/describe.ts";
 import { readFind, type SeekTarget } from "../command/find.ts";
@@ -9,6 +9,7 @@ import { EntryKind, MqCommand } from "../command/numbers.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
 import type { BatchWaiter } from "./produce/batch-waiter.ts";
 import { MqError } from "../errors.ts";
+import { encodeJson } from "../group/group-request.ts";
 import { CompactedReader } from "./compaction/compacted-reader.ts";
 import { Compactor } from "./compaction/compactor.ts";
 import { FetchCall, type FindPartition } from "./fetch/fetch-call.ts";
@@ -145,7 +146,8 @@ export class Partition {
     switch (command) {
       case MqCommand.produce:
       case MqCommand.resumeProduce: {
-        const waiter = new OffsetProposal(request, command === MqCommand.resumeProduce);
+        const state = wantsHistory(body, start, end) ? this.state : null;
+        const waiter = new OffsetProposal(request, command === MqCommand.resumeProduce, state);
         return this.#producer.produce(waiter, body, start, end);
       }
       case MqCommand.fetch: {
@@ -160,6 +162,11 @@ export class Partition {
       }
       case MqCommand.describe:
         return this.#describe(request);
+      case MqCommand.histories:
+        return this.#group.read({
+          ready: () => request.reply(encodeJson, this.state.histories),
+          fail: (error) => failRequest(request, error),
+        });
       case MqCommand.compact:
         return isOffset(body, start, end)
           ? this.#compact(request, readUint64(body, start))

@@ -3,6 +3,7 @@ import type { CommandTable } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
 import { encodeTopics, readNames, type TopicInfo } from "../command/topics.ts";
 import { encodeJson } from "../group/group-request.ts";
+import type { Histories } from "../history.ts";
 import { rejectRequest } from "../rejection.ts";
 
 /** This node's view of the cluster's topics. */
@@ -14,6 +15,8 @@ export interface TopicSource {
   all(): readonly TopicInfo[];
   /** The raft groups that coordinate consumer groups, always in the same order. */
   coordinators?(): readonly number[];
+  /** The histories of the partitions that were restored or recovered, by raft group. A change makes a new map. @internal */
+  histories?(): ReadonlyMap<number, Histories>;
 }
 
 /** Registers the commands that list topics and coordinators on the raft group that stores topic metadata. */

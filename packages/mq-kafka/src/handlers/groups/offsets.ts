@@ -17,6 +17,7 @@ import {
   type Caller,
   type TopicPart,
 } from "../handler.ts";
+import { isFenced, knownHistoryTerm } from "../leader-epochs.ts";
 import { isTopicName, MAX_PARTITIONS } from "../topic-identity.ts";
 import {
   callCoordinator,
@@ -96,9 +97,18 @@ export async function offsetCommit(
       if ((metadata?.length ?? 0) > MAX_METADATA_LENGTH) {
         return { index, errorCode: ErrorCode.offsetMetadataTooLarge };
       }
+      const historyTerm = knownHistoryTerm(host, partition);
+      if (historyTerm > 0 && generationId > 0 && memberId === "") {
+        // librdkafka commits once more after its eviction. That would undo the lowering of the offset.
+        return { index, errorCode: ErrorCode.unknownMember };
+      }
       const name = partitionName(topic, index);
       const result = commits.get(name)?.result ?? { index, errorCode: ErrorCode.none };
-      const about = { metadata: metadata ?? "", ...(leaderEpoch < 0 ? {} : { leaderEpoch }) };
+      const about = {
+        metadata: metadata ?? "",
+        ...(leaderEpoch < 0 ? {} : { leaderEpoch }),
+        ...(isFenced(leaderEpoch, historyTerm) && { historyTerm: leaderEpoch }),
+      };
       commits.set(name, { name, partition, offset, about, result });
       return result;
     },

@@ -19,6 +19,8 @@ export class AssignedPartition extends PartitionPosition {
   doneOffset: number;
   /** The last committed offset, or null for a start position that has yet to be committed. */
   committedOffset: number | null;
+  /** The history term of `committedOffset`. */
+  committedTerm = 0;
   /** Sent with each commit. */
   readonly metadata: string;
 
@@ -39,6 +41,10 @@ export class AssignedPartition extends PartitionPosition {
     if (this.doneOffset < this.offset) {
       this.seek(this.doneOffset);
     }
+  }
+
+  protected override firstUnprocessed(): number {
+    return this.doneOffset;
   }
 
   override seek(offset: number): void {

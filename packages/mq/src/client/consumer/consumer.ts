@@ -158,6 +158,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     await Promise.all(
       choose(this.#positions, choice).map(async (position) => {
         position.seek(await findOffset(this.#channel, position.groupId, to));
+        position.historyTerm = null;
       }),
     );
     this.#fetcher.schedule();
@@ -280,6 +281,7 @@ class ConsumerRun implements MessageRun {
     this.messages = messages;
     this.#position = position;
     this.#era = position.era;
+    position.held = this;
   }
 
   /** True if the application has called `seek` since the run began. */
@@ -297,6 +299,7 @@ class ConsumerRun implements MessageRun {
 
   /** Called when the loop exits, so that the next loop resumes at the first undelivered message. */
   keepRest(): void {
+    this.#position.held = null;
     const rest = this.messages[this.count];
     if (rest !== undefined && !this.isOver) {
       this.#position.seek(rest.offset);

@@ -12,6 +12,7 @@ import { MqCommand } from "../../command/numbers.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { isOutage, type OutageRetry } from "../outage.ts";
+import { findHistories } from "./find-offset.ts";
 import type { PartitionPosition } from "./partition-position.ts";
 import { MessageReader } from "./read-messages.ts";
 import { isGone, toMqError } from "../to-mq-error.ts";
@@ -141,6 +142,9 @@ export class Fetcher {
           toError: toMqError,
         },
       );
+      if (positions.some((position, at) => isOutdated(position, fetched.parts[at]))) {
+        await this.#enterHistories(positions, eras, fetched);
+      }
       end();
       const served = this.#served;
       this.#take(positions, eras, fetched);
@@ -176,6 +180,26 @@ export class Fetcher {
     }
   }
 
+  /** A position that moves discards its part of the response. If it was past the end, the loop also gets DT_MQ_OFFSET_AHEAD. */
+  async #enterHistories(
+    positions: readonly PartitionPosition[],
+    eras: readonly number[],
+    { parts }: Fetched,
+  ): Promise<void> {
+    for (const [at, position] of positions.entries()) {
+      const part = parts[at];
+      if (part !== undefined && isOutdated(position, part)) {
+        const histories = await findHistories(this.#channel, position.groupId);
+        if (position.era === eras[at]) {
+          if (part.outcome === PartOutcome.ahead) {
+            this.#events.onFailed(aheadError(position, part));
+          }
+          position.enterHistory(histories);
+        }
+      }
+    }
+  }
+
   #take(
     positions: readonly PartitionPosition[],
     eras: readonly number[],
@@ -196,6 +220,9 @@ export class Fetcher {
   #takePart(position: PartitionPosition, part: FetchedPart): void {
     const { topic, partition, fetchOffset: offset } = position;
     const { startOffset } = part;
+    if (part.outcome !== PartOutcome.elsewhere) {
+      position.historyTerm ??= part.historyTerm ?? 0;
+    }
     if (part.outcome === PartOutcome.trimmed && this.#events.skipsDeleted) {
       position.skipTo(startOffset);
       position.servedAt = ++this.#served;
@@ -212,8 +239,7 @@ export class Fetcher {
       throw new MqError(fault);
     }
     if (part.outcome === PartOutcome.ahead) {
-      const reason = `offset ${offset} is past the end offset ${part.nextOffset} of partition ${partition} of topic ${JSON.stringify(topic)}`;
-      throw new MqError({ code: "DT_MQ_OFFSET_AHEAD", reason });
+      throw aheadError(position, part);
     }
     const reader = new MessageReader(position, part.bytes, offset, this.#codecs);
     if (reader.endOffset > offset) {
@@ -221,6 +247,18 @@ export class Fetcher {
       position.servedAt = ++this.#served;
     }
   }
+}
+
+function isOutdated({ historyTerm }: PartitionPosition, part: FetchedPart | undefined): boolean {
+  return historyTerm !== null && historyTerm < (part?.historyTerm ?? 0);
+}
+
+function aheadError(
+  { topic, partition, fetchOffset }: PartitionPosition,
+  part: FetchedPart,
+): MqError {
+  const reason = `offset ${fetchOffset} is past the end offset ${part.nextOffset} of partition ${partition} of topic ${JSON.stringify(topic)}`;
+  return new MqError({ code: "DT_MQ_OFFSET_AHEAD", reason });
 }
 
 function waitMs(): number {

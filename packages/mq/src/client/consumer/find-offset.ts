@@ -1,7 +1,11 @@
+import { encodeNothing } from "@dt/codec/internal";
 import { encodeFind, type SeekTarget } from "../../command/find.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { decodeOffset } from "../../command/offset.ts";
+import { decodeJson } from "../../group/group-request.ts";
+import type { Histories } from "../../history.ts";
 import type { MqChannel } from "../channel.ts";
+import { JOB_CALL, unlessLevel } from "../queue/queue-calls.ts";
 import { toMqError } from "../to-mq-error.ts";
 
 /** Asks a partition for the offset of `to`, unless that is an offset already. */
@@ -15,4 +19,11 @@ export function findOffset(
   }
   const options = { idempotent: true, toError: toMqError };
   return channel.call(MqCommand.find, groupId, encodeFind, to, decodeOffset, options);
+}
+
+/** Asks a partition for its histories. A leader of an earlier version knows none. */
+export async function findHistories(channel: MqChannel, groupId: number): Promise<Histories> {
+  const decode = decodeJson<Histories>;
+  const found = channel.call(MqCommand.histories, groupId, encodeNothing, null, decode, JOB_CALL);
+  return (await found.catch(unlessLevel)) ?? [];
 }

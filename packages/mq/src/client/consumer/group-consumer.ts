@@ -296,6 +296,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     await Promise.all(
       choose(this.#member.parts.values(), choice).map(async (part) => {
         part.seek(await findOffset(this.#channel, part.groupId, to));
+        part.historyTerm = null;
       }),
     );
     this.#fetcher.schedule();

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { RaftError } from "@dt/raft";
+import type { SeekTarget } from "../../command/find.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { MqError } from "../../errors.ts";
 import { partitionName, readPartitionName, type PartitionName } from "../../group/assign.ts";
@@ -20,7 +21,7 @@ import { isDenied, isGone, toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { AssignmentCallbacks } from "./assignment-callbacks.ts";
-import { findOffset } from "./find-offset.ts";
+import { findHistories, findOffset } from "./find-offset.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import { GroupStart } from "./group-start.ts";
 
@@ -58,6 +59,7 @@ export class GroupMember {
   /** Start offsets that are not committed yet, by raft group. A retry after an outage must not find later ones. */
   readonly #startOffsets = new Map<number, number>();
   readonly #leaving = new AbortController();
+  readonly #createdMs = Date.now();
   #wasEvicted = false;
   #shares = NO_SHARES;
   /** The member's own view, which may be stale. */
@@ -202,7 +204,11 @@ export class GroupMember {
     const { memberId, group } = this;
     const topics = this.#names;
     const member = { memberId, instanceId, clientId, topics, sessionTimeoutMs, forgetAfterMs };
-    const request: JoinRequest = { group, member, isRejoin: this.#wasEvicted };
+    const request: JoinRequest = {
+      group,
+      member: { ...member, tracksHistory: true },
+      isRejoin: this.#wasEvicted,
+    };
     return this.#call(MqCommand.join, request, decodeJson<Shares>);
   }
 
@@ -323,16 +329,26 @@ export class GroupMember {
     const { target, metadata } = this.#start.resolve(topic, groupId, committed);
     const position = committed.get(partitionName(topic, partition));
     if (position !== undefined && (position.groupId ?? groupId) === groupId) {
-      return new AssignedPartition(topic, partition, groupId, position.offset, metadata);
+      const part = new AssignedPartition(topic, partition, groupId, position.offset, metadata);
+      part.committedTerm = position.historyTerm ?? 0;
+      part.historyTerm = part.committedTerm;
+      return part;
     }
-    const offset =
-      this.#startOffsets.get(groupId) ?? (await findOffset(this.#channel, groupId, target));
+    const offset = this.#startOffsets.get(groupId) ?? (await this.#findStart(groupId, target));
     const part = new AssignedPartition(topic, partition, groupId, offset, metadata);
     if (this.#start.needsCommit) {
       this.#startOffsets.set(groupId, offset);
       part.committedOffset = null;
     }
     return part;
+  }
+
+  /** A restore may have lost the whole group. `latest` must then not skip what has been sent since. */
+  async #findStart(groupId: number, target: SeekTarget): Promise<number> {
+    const histories =
+      this.#wasEvicted && target === "latest" ? await findHistories(this.#channel, groupId) : [];
+    const history = histories.find(({ timestampMs }) => timestampMs >= this.#createdMs);
+    return findOffset(this.#channel, groupId, history ?? target);
   }
 
   async #isDeleted(topic: string): Promise<boolean> {
@@ -369,14 +385,18 @@ export class GroupMember {
 
   /** Resolves with the partitions whose commit was rejected. */
   async #commit(parts: readonly AssignedPartition[]): Promise<readonly PartitionName[]> {
-    const due = parts.filter((part) => part.doneOffset !== part.committedOffset);
+    const due = parts.filter(
+      (part) =>
+        part.doneOffset !== part.committedOffset || (part.historyTerm ?? 0) > part.committedTerm,
+    );
     if (due.length === 0) {
       return [];
     }
     const offsets = due.map(({ doneOffset }) => doneOffset);
+    const terms = due.map(({ historyTerm }) => historyTerm ?? undefined);
     const positions = due.map(({ name, groupId, metadata }, at) => [
       name,
-      { offset: offsets[at], metadata, groupId },
+      { offset: offsets[at], metadata, groupId, historyTerm: terms[at] },
     ]);
     const { group, memberId } = this;
     const request = { group, memberId, positions };
@@ -384,6 +404,7 @@ export class GroupMember {
     due.forEach((part, at) => {
       if (!refused.includes(part.name)) {
         part.committedOffset = offsets[at] as number;
+        part.committedTerm = terms[at] ?? 0;
       }
     });
     return refused;
@@ -398,7 +419,14 @@ export class GroupMember {
     const coordinator = await this.#topics.coordinatorOf(this.group);
     // All group requests are idempotent: see group-request.ts.
     const options = { idempotent: true, toError: toMqError, ...own };
-    return this.#channel.call(command, coordinator, encodeJson, request, decode, options);
+    try {
+      return await this.#channel.call(command, coordinator, encodeJson, request, decode, options);
+    } catch (error) {
+      if (isGone(error)) {
+        this.#topics.forgetCoordinators();
+      }
+      throw error;
+    }
   }
 }
 

@@ -1,3 +1,4 @@
+import { endOfHistory, historyTermOf, type Histories } from "../../history.ts";
 import { isUnreadable, type MessageReader, type UnreadableError } from "./read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "./received-message.ts";
 
@@ -49,6 +50,10 @@ export class PartitionPosition implements MessageSource {
   nodeId = 0;
   /** Incremented by each seek. Responses for an earlier era are discarded. */
   era = 0;
+  /** The history that the offsets belong to. Null stands for that of the next response. */
+  historyTerm: number | null = null;
+  /** The messages that a loop without a group holds, and how many of them it has received. */
+  held: { readonly messages: readonly ReceivedMessage[]; readonly count: number } | null = null;
 
   constructor(topic: string, partition: number, groupId: number, offset: number) {
     this.topic = topic;
@@ -130,7 +135,21 @@ export class PartitionPosition implements MessageSource {
     }
   }
 
+  /** Continues in the partition's current history, at its first message if the position is past that. */
+  enterHistory(histories: Histories): void {
+    const end = endOfHistory(histories, this.historyTerm ?? Infinity);
+    this.historyTerm = Math.max(this.historyTerm ?? 0, historyTermOf(histories));
+    if (this.fetchOffset > end) {
+      this.seek(Math.min(this.firstUnprocessed(), end));
+    }
+  }
+
+  protected firstUnprocessed(): number {
+    return this.held?.messages[this.held.count]?.offset ?? this.offset;
+  }
+
   seek(offset: number): void {
+    this.held = null;
     this.offset = offset;
     this.fetchOffset = offset;
     this.#ready = [];

@@ -4,7 +4,8 @@ import type { Delivery, StoredRun } from "../../delivery.ts";
 
 /** The receiver of the outcomes of one `sendBatch` call. */
 export interface BulkSend {
-  stored(run: StoredRun): void;
+  /** See `JobRef.history`. */
+  stored(run: StoredRun, history: string): void;
   failed(error: Error, count: number): void;
 }
 
@@ -51,14 +52,14 @@ export class OutgoingBatch {
     });
   }
 
-  succeed(partition: number, firstOffset: number): void {
+  succeed(partition: number, firstOffset: number, history: string): void {
     let offset = firstOffset;
     for (const [at, sender] of this.#senders.entries()) {
       const count = this.#counts[at] as number;
       if (typeof sender === "function") {
         sender({ partition, offset });
       } else {
-        sender.stored({ partition, offset, count });
+        sender.stored({ partition, offset, count }, history);
       }
       offset += count;
     }

@@ -1,6 +1,5 @@
 // Hot path: per message. Bench: apps/bench mq. No closures, and one promise for each batch.
 import { randomBytes } from "node:crypto";
-import type { ByteWriter } from "@dt/codec";
 import { RaftError } from "@dt/raft";
 import {
   setProducerSequence,
@@ -8,8 +7,9 @@ import {
   type RecordInput,
 } from "../../batch/batch-writer.ts";
 import { MqCommand } from "../../command/numbers.ts";
-import { decodeOffset } from "../../command/offset.ts";
+import { decodeProduced, encodeProduce, type Produced } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
+import { historyName } from "../../history.ts";
 import { REMEMBERED_BATCHES, sequenceAfter } from "../../partition/producer-table.ts";
 import { OutgoingBatch, type Sender } from "./outgoing-batch.ts";
 import type { ProducerParts } from "./producer-parts.ts";
@@ -174,18 +174,18 @@ export class PartitionSender {
     batch.isInFlight = true;
     batch.calledMs = performance.now();
     channel
-      .call(MqCommand.produce, this.groupId, encodeBatch, bytes, decodeOffset, callOptions)
+      .call(MqCommand.produce, this.groupId, encodeProduce, bytes, decodeProduced, callOptions)
       .then(
-        (offset) => this.#onStored(batch, offset),
+        (produced) => this.#onStored(batch, produced),
         (error: Error) => this.#onFailed(batch, error),
       );
   }
 
-  #onStored(batch: OutgoingBatch, offset: number): void {
+  #onStored(batch: OutgoingBatch, { offset, historyTerm }: Produced): void {
     batch.isInFlight = false;
     this.#isKnown ||= batch.sequence?.id === this.#producerSequence.id;
     this.#end(batch);
-    batch.succeed(this.#partition, offset);
+    batch.succeed(this.#partition, offset, historyName(this.groupId, historyTerm));
     this.#resume();
   }
 
@@ -253,10 +253,6 @@ export class PartitionSender {
     }
     this.#send();
   }
-}
-
-function encodeBatch(writer: ByteWriter, bytes: Buffer): void {
-  writer.bytes(bytes);
 }
 
 /** Creates a sequence with a unique producer id of 53 random bits. */

@@ -1,7 +1,7 @@
 // Hot path: per message. Bench: apps/bench mq. No closures, and only the promise that the caller needs.
 import type { RpcError } from "@dt/rpc";
 import type { BytesInput } from "../../batch/batch-writer.ts";
-import type { Delivery, StoredRun } from "../../delivery.ts";
+import type { Delivery, StoredJob, StoredRun } from "../../delivery.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { checkMessage, isBytesInput, type Message, type MessageInput } from "./message.ts";
@@ -71,6 +71,22 @@ export class Producer {
     const promise = new Promise<Delivery>(capture);
     this.#add(topic, message, captured as SettleOne);
     return promise;
+  }
+
+  /** Like `send`, but also tells the history. @internal */
+  sendJob(topic: string, message: Message): Promise<StoredJob> {
+    const error = checkTopic(topic) ?? checkMessage(message);
+    if (error !== null) {
+      return Promise.reject(error);
+    }
+    const send = ([traced]: readonly MessageInput[]): Promise<StoredJob> =>
+      new Promise((resolve, reject) => {
+        this.#add(topic, traced as Message, {
+          stored: ({ partition, offset }, history) => resolve({ partition, offset, history }),
+          failed: reject,
+        });
+      });
+    return this.#tracer?.send(topic, [message], send) ?? send([message]);
   }
 
   /**

@@ -7,6 +7,7 @@ interface Entry {
   readonly partition: number;
   readonly offset: number;
   readonly timeMs: number;
+  readonly history: string;
 }
 
 /** The matching dead jobs of one partition, by ascending offset, and the partition's state when they were read. */
@@ -21,8 +22,8 @@ interface Indexed {
 export class DeadJobIndex {
   readonly #topic: string;
   readonly #text: string;
-  /** By raft group, because the topic may be recreated. */
-  #partitions = new Map<number, Indexed>();
+  /** By `JobRef.history`, because the topic may be recreated or recovered. */
+  #partitions = new Map<string, Indexed>();
   /** The jobs of the latest page. */
   #shown = new Map<Entry, JobInfo>();
   #running: Promise<unknown> = Promise.resolve();
@@ -62,7 +63,7 @@ export class DeadJobIndex {
       const { partition, offset } = entry;
       const span = { partition, startOffset: offset, endOffset: offset + 1 };
       for await (const letter of deadLetters.list(this.#topic, span)) {
-        shown.set(entry, deadInfo(letter));
+        shown.set(entry, deadInfo(letter, entry.history));
       }
     }
     this.#shown = shown;
@@ -70,11 +71,11 @@ export class DeadJobIndex {
   }
 
   async #update({ calls, deadLetters }: QueueParts): Promise<number> {
-    const partitions = new Map<number, Indexed>();
+    const partitions = new Map<string, Indexed>();
     let count = 0;
     for (const span of await deadLetters.describe(this.#topic)) {
-      const { groupId, partition, startOffset, endOffset, marked } = span;
-      const before = this.#partitions.get(groupId);
+      const { groupId, partition, startOffset, endOffset, marked, history } = span;
+      const before = this.#partitions.get(history);
       let entries = before?.entries ?? [];
       if (marked === null || before?.marked !== marked || before.startOffset !== startOffset) {
         const offsets = entries.map(({ offset }) => offset);
@@ -88,12 +89,12 @@ export class DeadJobIndex {
         for await (const letter of deadLetters.list(this.#topic, filter)) {
           if (this.#matches(letter)) {
             const { offset, timestampMs } = letter.message;
-            added.push({ partition, offset, timeMs: timestampMs });
+            added.push({ partition, offset, timeMs: timestampMs, history });
           }
         }
         entries = entries.concat(added);
       }
-      partitions.set(groupId, { entries, startOffset, endOffset, marked });
+      partitions.set(history, { entries, startOffset, endOffset, marked });
       count += entries.length;
     }
     this.#partitions = partitions;

@@ -84,10 +84,17 @@ export async function partitionsOf(
     : [[job.partition, await calls.groupOf(job.partition)]];
 }
 
-export function nameOf(job: JobRef | string): JobName {
-  return typeof job === "string"
-    ? { id: Buffer.from(job).toString("base64") }
-    : { offset: job.offset };
+export function nameOf(job: JobRef | string): JobName & Pick<JobRef, "history"> {
+  return typeof job === "string" ? { id: Buffer.from(job).toString("base64") } : positionOf(job);
+}
+
+/** The history of a dead job is that of another partition. */
+export function positionOf({
+  offset,
+  history,
+  deadLetter,
+}: JobRef): Pick<JobRef, "offset" | "history"> {
+  return { offset, history: deadLetter === undefined ? history : undefined };
 }
 
 function newestFirst(a: AnyJobInfo, b: AnyJobInfo): number {

@@ -17,6 +17,11 @@ export const ANY_JOB_STATES: readonly AnyJobState[] = [...JOB_STATES, "dead", ..
 export interface JobRef extends Delivery {
   /** For a dead job, the position of its copy in the dead-letter topic. */
   readonly deadLetter?: Delivery | undefined;
+  /**
+   * An opaque text that tells the job from one with the same position after a restore or a recovery. Store it with the position.
+   * Default: the position names the job that has it now.
+   */
+  readonly history?: string | undefined;
 }
 
 /** A job that is unfinished or dead. */
@@ -66,16 +71,22 @@ export function listedInfo(job: ListedJob, message: ReceivedMessage): AnyJobInfo
     ...(job.result !== undefined && {
       result: (parseNote(job.result) as { value?: unknown } | null)?.value,
     }),
+    ...(job.history !== undefined && { history: job.history }),
     ...(job.durationMs !== undefined && { durationMs: job.durationMs }),
     message,
   };
 }
 
-export function deadInfo({ message, from, id, tries, reason }: DeadLetter): JobInfo {
+/** `history` is that of the dead letter. */
+export function deadInfo(
+  { message, from, id, tries, reason }: DeadLetter,
+  history: string,
+): JobInfo {
   return {
     partition: from.partition,
     offset: from.offset,
     deadLetter: { partition: message.partition, offset: message.offset },
+    history,
     state: "dead",
     id,
     tries,

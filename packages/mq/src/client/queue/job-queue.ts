@@ -19,13 +19,14 @@ import {
 import { JOB_STATES } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
+import { HISTORY_NAME, historyName, historyTermOf, offsetsFrom } from "../../history.ts";
 import { required } from "../../required.ts";
 import { resolveOptions } from "../check-options.ts";
 import { MessageReader } from "../consumer/read-messages.ts";
 import type { DeadLetterFilter, DeadLetters } from "../dead-letters.ts";
 import { isOutage } from "../outage.ts";
 import { JOB_ID, type QueueJobs } from "../queue-jobs.ts";
-import { JobHistory, nameOf, partitionsOf } from "./job-history.ts";
+import { JobHistory, nameOf, partitionsOf, positionOf } from "./job-history.ts";
 import {
   deadInfo,
   parseNote,
@@ -95,7 +96,13 @@ export interface QueueParts {
 }
 
 const POSITION = { partition: is.integer(0), offset: is.integer(0) };
-const REF = { job: is.shape({ ...POSITION, deadLetter: is.optional(is.shape(POSITION)) }) };
+const REF = {
+  job: is.shape({
+    ...POSITION,
+    history: HISTORY_NAME,
+    deadLetter: is.optional(is.shape(POSITION)),
+  }),
+};
 const CURSOR = /^(\d{1,5})\/(\d{1,15})(\/\d{1,15})?$/;
 const LIST_RULES = {
   limit: is.integer(1, MAX_PAGE),
@@ -268,7 +275,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     for (let progress: string | null = null; ;) {
       // A misspelt queue would wait forever. Only a slow job pays for the check.
       const checked = ++polls === 2 ? this.#checkOnce() : Promise.resolve();
-      const wanted: Parameters<ResultPolls["poll"]>[2] = { offset: job.offset, progress };
+      const wanted: Parameters<ResultPolls["poll"]>[2] = { ...positionOf(job), progress };
       const reply: ResultReply | null = await checked
         .then(() => this.#parts.results.poll(this.#calls, groupId, wanted, signal))
         .catch((error: unknown) => {
@@ -307,7 +314,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       return this.runNow(ref);
     }
     const topic = await this.#findDeadLetterTopic();
-    if (topic === null) {
+    if (topic === null || (ref !== null && (await this.#isLost(ref, topic)))) {
       return false;
     }
     const own = { fromTopic: this.topic, queue: this.name };
@@ -413,7 +420,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     }
     const groupIds = [await this.#calls.groupOf(job.partition)];
     return changeAll(MqCommand.changeJobs, groupIds, async (id, options) => {
-      const { count } = await this.#calls.call(id, op, { offset: job.offset }, options);
+      const { count } = await this.#calls.call(id, op, positionOf(job), options);
       return count;
     });
   }
@@ -440,14 +447,28 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     return job;
   }
 
-  async #find({ partition, offset, deadLetter }: JobRef): Promise<AnyJobInfo | null> {
+  /** Whether a dead or failed job was lost with an earlier history. For other jobs, the leader checks that in each request. */
+  async #isLost(job: JobRef, deadLetterTopic: string): Promise<boolean> {
+    if (job.history === undefined) {
+      return false;
+    }
+    const { partition, offset } = job.deadLetter ?? job;
+    const topic = job.deadLetter === undefined ? this.topic : deadLetterTopic;
+    const { groupId, histories } = await this.#parts.deadLetters.historiesOf(topic, partition);
+    return offsetsFrom(job.history, groupId, histories)(offset) !== offset;
+  }
+
+  async #find(job: JobRef): Promise<AnyJobInfo | null> {
+    const { partition, offset, deadLetter, history } = job;
     if (deadLetter === undefined) {
-      const span = { states: JOB_STATES, offset, endOffset: offset + 1 };
+      const span = { states: JOB_STATES, offset, endOffset: offset + 1, history };
       return (await this.#listUnfinished(partition, span, 1)).jobs[0] ?? null;
     }
     const topic = await this.#findDeadLetterTopic();
-    const page = topic === null ? null : await this.#listDead(topic, spanOf(deadLetter), 1);
-    return page?.jobs[0] ?? null;
+    if (topic === null || (await this.#isLost(job, topic))) {
+      return null;
+    }
+    return (await this.#listDead(topic, spanOf(deadLetter), 1)).jobs[0] ?? null;
   }
 
   async #findDeadLetterTopic(): Promise<string | null> {
@@ -478,11 +499,13 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     return listedInfo(job, message);
   }
 
-  async #listDead(topic: string, span: DeadLetterFilter, limit: number): Promise<PartitionPage> {
+  async #listDead(topic: string, span: DeadSpan, limit: number): Promise<PartitionPage> {
     const jobs: AnyJobInfo[] = [];
     const filter = { ...span, fromTopic: this.topic, queue: this.name };
+    const { groupId, histories } = await this.#parts.deadLetters.historiesOf(topic, span.partition);
+    const history = historyName(groupId, historyTermOf(histories));
     for await (const letter of this.#parts.deadLetters.list(topic, filter)) {
-      if (jobs.push(deadInfo(letter)) === limit) {
+      if (jobs.push(deadInfo(letter, history)) === limit) {
         return { jobs, nextOffset: letter.message.offset + 1 };
       }
     }
@@ -490,12 +513,14 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 }
 
+type DeadSpan = DeadLetterFilter & { readonly partition: number };
+
 interface PartitionPage {
   readonly jobs: readonly AnyJobInfo[];
   readonly nextOffset: number | null;
 }
 
-function spanOf({ partition, offset }: Delivery): DeadLetterFilter {
+function spanOf({ partition, offset }: Delivery): DeadSpan {
   return { partition, startOffset: offset, endOffset: offset + 1 };
 }
 

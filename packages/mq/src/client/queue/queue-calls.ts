@@ -9,7 +9,7 @@ import {
   OPERATIONS,
   type QueueRequest,
   type QueueOp,
-  type QueueOperations,
+  type QueueFields,
   type QueueReply,
 } from "../../command/queue.ts";
 import type { QueueSummary } from "../../command/work.ts";
@@ -127,7 +127,7 @@ export class QueueCalls {
   call<Op extends QueueOp>(
     groupId: number,
     op: Op,
-    fields: QueueOperations[Op][0],
+    fields: QueueFields<Op>,
     options: ChannelCallOptions = JOB_CALL,
     decode: Decode<QueueReply<Op>> = decodeJson,
   ): Promise<QueueReply<Op>> {

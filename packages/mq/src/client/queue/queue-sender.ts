@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { MqCommand } from "../../command/numbers.ts";
 import { MAX_OFFSETS } from "../../command/queue.ts";
-import type { Delivery } from "../../delivery.ts";
+import type { Delivery, StoredJob } from "../../delivery.ts";
 import { outcomeUnknown, type QueueCalls } from "./queue-calls.ts";
 
 /** A job that a queue has accepted. */
@@ -11,7 +11,27 @@ export interface SentJob extends Delivery {
    * always `added`, also if the queue skips the job later.
    */
   readonly outcome: "added" | "ignored" | "replaced";
+  /** See `JobRef.history`. `JSON.stringify` includes it, but it is not enumerable: a spread or `structuredClone` omits it. */
+  readonly history?: string;
 }
+
+/** Programs for earlier versions compare or store all enumerable fields. */
+export function sentJob(
+  { partition, offset, history }: StoredJob,
+  outcome: SentJob["outcome"],
+): SentJob {
+  const job = Object.defineProperty({ partition, offset, outcome }, "history", {
+    value: history,
+    writable: true,
+  });
+  return Object.defineProperty(job, "toJSON", TO_JSON);
+}
+
+const TO_JSON = {
+  value(this: SentJob): SentJob {
+    return { ...this, history: this.history as string };
+  },
+};
 
 /** After this time the queue is prepared again, because it may have been deleted or have gained partitions. */
 const PREPARED_MS = 10_000;
@@ -38,8 +58,8 @@ interface Inquiry {
 /** The calls that precede and follow the send of a job with a priority, a unique id or a result. */
 export class QueueSender {
   readonly #calls: QueueCalls;
-  /** By partition. */
-  readonly #inquiries = new Map<number, Inquiry>();
+  /** By history, which also identifies the partition. */
+  readonly #inquiries = new Map<string, Inquiry>();
   #prepared: Preparation | null = null;
   /** The sends that wait for `reserve`, oldest first. */
   readonly #waiting = new Set<{ readonly count: number; readonly resolve: () => void }>();
@@ -94,12 +114,13 @@ export class QueueSender {
   }
 
   /** Asks what became of a stored message with a unique id. The messages of one turn share a request. */
-  async outcomeOf({ partition, offset }: Delivery): Promise<SentJob> {
-    let inquiry = this.#inquiries.get(partition);
+  async outcomeOf(job: StoredJob): Promise<SentJob> {
+    const { offset, history } = job;
+    let inquiry = this.#inquiries.get(history);
     if (inquiry === undefined || inquiry.offsets.length === MAX_OFFSETS) {
       const offsets: number[] = [];
-      inquiry = { offsets, reply: this.#inquire(partition, offsets) };
-      this.#inquiries.set(partition, inquiry);
+      inquiry = { offsets, reply: this.#inquire(job, offsets) };
+      this.#inquiries.set(history, inquiry);
     }
     inquiry.offsets.push(offset);
     const { notes, floor } = await inquiry.reply;
@@ -111,16 +132,16 @@ export class QueueSender {
       throw outcomeUnknown(MqCommand.changeJobs, cause);
     }
     return note === undefined || note === ""
-      ? { partition, offset, outcome: note === undefined ? "added" : "replaced" }
-      : { partition, offset: Number(note), outcome: "ignored" };
+      ? sentJob(job, note === undefined ? "added" : "replaced")
+      : sentJob({ ...job, offset: Number(note) }, "ignored");
   }
 
-  async #inquire(partition: number, offsets: readonly number[]): Inquiry["reply"] {
+  async #inquire({ partition, history }: StoredJob, offsets: readonly number[]): Inquiry["reply"] {
     await nextTurn();
-    this.#inquiries.delete(partition);
+    this.#inquiries.delete(history);
     try {
       const groupId = await this.#calls.groupOf(partition);
-      const { notes, floor } = await this.#calls.call(groupId, "duplicates", { offsets });
+      const { notes, floor } = await this.#calls.call(groupId, "duplicates", { offsets, history });
       return { notes: new Map(notes), floor };
     } catch (error) {
       throw outcomeUnknown(MqCommand.changeJobs, error);

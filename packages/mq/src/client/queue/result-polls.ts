@@ -1,6 +1,11 @@
 import { addAbortListener } from "node:events";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { MAX_RESULTS, progressHash, type ResultReply } from "../../command/queue.ts";
+import {
+  MAX_RESULTS,
+  progressHash,
+  type QueueFields,
+  type ResultReply,
+} from "../../command/queue.ts";
 import { JOB_CALL, unlessLevel, type QueueCalls } from "./queue-calls.ts";
 
 /** The timeout is longer than the time for which a server holds the request. */
@@ -17,7 +22,7 @@ interface Poll {
 
 /** Waits for the results of a client's jobs. They share requests, because a connection can hold only so many. */
 export class ResultPolls {
-  /** The requests that are not sent yet, by raft group and queue. */
+  /** The requests that are not sent yet, by raft group, history and queue. */
   readonly #collecting = new Map<string, Poll>();
   #inFlight = 0;
 
@@ -25,15 +30,15 @@ export class ResultPolls {
   async poll(
     calls: QueueCalls,
     groupId: number,
-    wanted: { readonly offset: number; readonly progress: string | null },
+    wanted: QueueFields<"result">,
     signal: AbortSignal | undefined,
   ): Promise<ResultReply | null> {
     signal?.throwIfAborted();
-    const key = `${groupId}/${calls.queue}`;
+    const key = `${groupId}/${wanted.history}/${calls.queue}`;
     let poll = this.#collecting.get(key);
     if (poll === undefined || poll.jobs.length === MAX_RESULTS) {
       const jobs: Poll["jobs"] = [];
-      poll = { jobs, replies: this.#send(calls, groupId, key, jobs) };
+      poll = { jobs, replies: this.#send(calls, groupId, key, jobs, wanted.history) };
       this.#collecting.set(key, poll);
     }
     const at = poll.jobs.push([wanted.offset, progressHash(wanted.progress)]) - 1;
@@ -51,13 +56,16 @@ export class ResultPolls {
     groupId: number,
     key: string,
     jobs: Poll["jobs"],
+    history: string | undefined,
   ): Poll["replies"] {
     await (this.#inFlight++ < MANY_REQUESTS ? nextTurn() : sleep(COLLECT_MS));
     if (this.#collecting.get(key)?.jobs === jobs) {
       this.#collecting.delete(key);
     }
     try {
-      const replies = await calls.call(groupId, "results", { jobs }, POLL_CALL).catch(unlessLevel);
+      const replies = await calls
+        .call(groupId, "results", { jobs, history }, POLL_CALL)
+        .catch(unlessLevel);
       return replies && new Map(replies);
     } finally {
       this.#inFlight--;

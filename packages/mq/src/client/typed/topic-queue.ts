@@ -14,7 +14,7 @@ import { required } from "../../required.ts";
 import type { Message } from "../producer/message.ts";
 import type { JobInfo } from "../queue/job-info.ts";
 import { JobQueue, type QueueOptions, type QueueParts } from "../queue/job-queue.ts";
-import { Needs, QueueSender, type SentJob } from "../queue/queue-sender.ts";
+import { Needs, QueueSender, sentJob, type SentJob } from "../queue/queue-sender.ts";
 import type { JobOptions } from "../worker/as-job.ts";
 import { ATTEMPT_RULES, type AttemptOptions } from "../worker/attempt-options.ts";
 import type { Worker } from "../worker/worker.ts";
@@ -128,7 +128,9 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     const failed = results.find((result) => result.status === "rejected");
     if (failed !== undefined) {
       const stored = results.flatMap((result) =>
-        result.status === "fulfilled" ? { ...result.value, count: 1 } : [],
+        result.status === "fulfilled"
+          ? { partition: result.value.partition, offset: result.value.offset, count: 1 }
+          : [],
       );
       throw stored.length === 0
         ? failed.reason
@@ -148,7 +150,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     const release = (): void => void reserved?.then(() => this.#sender.release(count));
     const deliveries = await sender
       .send(reserved === null ? ready : Promise.all([ready, reserved]), (producer) =>
-        Promise.allSettled(messages.map((each) => producer.send(this.topic, each))),
+        Promise.allSettled(messages.map((each) => producer.sendJob(this.topic, each))),
       )
       .catch((error: unknown) => {
         release();
@@ -161,7 +163,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
         }
         return uniques[at] === true
           ? this.#sender.outcomeOf(result.value)
-          : Promise.resolve<SentJob>({ ...result.value, outcome: "added" });
+          : Promise.resolve(sentJob(result.value, "added"));
       }),
     );
     outcomes.then(release, release);

@@ -2,6 +2,7 @@ import { isError } from "@dt/codec/internal";
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import type { BatchCodecs } from "../../batch/compression.ts";
 import { JobHeader } from "../../batch/job-headers.ts";
+import { LEASES_PER_HISTORY } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
@@ -94,15 +95,17 @@ export class DeadLetterSender {
 
   async send(
     topic: string,
-    { part, job }: Attempt,
+    { part, job, tries }: Attempt,
     message: ReceivedMessage,
     reason: string,
     stack: string,
   ): Promise<Delivery> {
     const { key, headers } = message;
     const from = `${message.topic}/${message.partition}/${message.offset}`;
-    // The raft group distinguishes a topic from a deleted one of the same name.
-    const id = `dead-letter/${from}/${part.groupId}/${part.queue}`;
+    // The raft group distinguishes a topic from a deleted one of the same name, and the history a job from a lost one.
+    const historyTerm = Math.floor(tries / LEASES_PER_HISTORY);
+    const origin = historyTerm === 0 ? part.groupId : `${part.groupId}.${historyTerm}`;
+    const id = `dead-letter/${from}/${origin}/${part.queue}`;
     // A worker may die before it settles the job, which produces a second dead letter. Queues
     // deduplicate it by id, so both must go to the same partition.
     const { groupIds } = await this.#topics.find(topic);

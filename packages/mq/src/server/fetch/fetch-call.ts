@@ -10,6 +10,7 @@ import {
   type FoundPart,
   type WantedPart,
 } from "../../command/fetch.ts";
+import { historyTermOf } from "../../history.ts";
 import { overBudget, pace, reserve, RESERVE_MS } from "../resources.ts";
 import type { ServedPartition } from "../served-partition.ts";
 
@@ -120,7 +121,8 @@ export class FetchCall implements CancelTarget {
       found = await this.#readBatches(partition, offset, maxBytes);
     }
     const { startOffset, nextOffset } = state;
-    return { groupId, outcome, startOffset, nextOffset, batches: found.batches };
+    const historyTerm = historyTermOf(state.histories);
+    return { groupId, outcome, startOffset, nextOffset, historyTerm, batches: found.batches };
   }
 
   /** The first read waits for memory. Later ones are left to the next fetch if there is none. */

@@ -124,7 +124,12 @@ export class SequenceTracker {
     }
     const last = active?.batches.at(-1) ?? stored?.batches.at(-1);
     if (last !== undefined && sequence !== sequenceAfter(last)) {
-      return "DT_MQ_SEQUENCE_GAP";
+      // The batches in between were lost with an earlier history, and the producer will not send them again.
+      const historyOffset = this.#state.histories.at(-1)?.offset ?? 0;
+      const isLost = "offset" in last && last.offset < historyOffset && sequence > last.sequence;
+      if (!(isLost && waiter.isResuming === true)) {
+        return "DT_MQ_SEQUENCE_GAP";
+      }
     }
     return this.#propose(waiter, active ?? this.#idle(id, epoch), sequence, count);
   }

@@ -22,6 +22,7 @@ import { pace } from "../resources.ts";
 import type { ServedPartition } from "../served-partition.ts";
 import { JobDelivery } from "./job-delivery.ts";
 import { JOB_BYTES, JobOrder } from "./job-order.ts";
+import { noteLegacyWorker, settleLeases, withLeaseIds } from "./lease-ids.ts";
 import { MAX_OPEN, WorkPlan, type JobMessage } from "./work-plan.ts";
 
 /** The shortest and the longest interval between checks of the feature level. */
@@ -262,7 +263,9 @@ export class QueueDispatcher {
         return this.#take(plan, request, message);
       case "settle": {
         await pace(message.jobs.length * JOB_BYTES);
-        const lost = message.jobs.filter((job) => !plan.settle(job)).map(({ offset }) => offset);
+        const lost = settleLeases(message.jobs, this.#state.histories, request.connection, (job) =>
+          plan.settle(job),
+        );
         return () => request.reply(encodeLost, lost);
       }
       case "cancel": {
@@ -300,8 +303,11 @@ export class QueueDispatcher {
     if (given.jobs.length === 0 && plan.openCount >= MAX_OPEN && hasMore) {
       return () => rejectRequest(request, "DT_MQ_JOBS_FULL");
     }
-    const encode = take.deadLetterTopic === undefined ? encodeGiven : encodeGivenJobs;
-    return () => request.reply(encode, given);
+    if (take.deadLetterTopic === undefined) {
+      noteLegacyWorker(request.connection);
+      return () => request.reply(encodeGiven, given);
+    }
+    return () => request.reply(encodeGivenJobs, withLeaseIds(given, this.#state.histories));
   }
 
   /** A new partition reaches `EXTENSION_LEVEL` after its first heartbeats. The log must record the use even if the worker has stopped by then. */

@@ -12,6 +12,7 @@ import {
 } from "../../command/queue.ts";
 import { JOB_STATES, type JobStatus } from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
+import { historyName, historyTermOf, offsetsFrom } from "../../history.ts";
 import { EXTENSION_LEVEL } from "../../partition/work-change.ts";
 import {
   isReserved,
@@ -79,7 +80,8 @@ export class QueueOperations {
     this.#dispatch = dispatch;
   }
 
-  readonly serve = async (request: IncomingRequest, wanted: QueueRequest): Promise<void> => {
+  readonly serve = async (request: IncomingRequest, sent: QueueRequest): Promise<void> => {
+    const wanted = this.#withoutLost(sent);
     switch (wanted.op) {
       case "probe":
         return request.reply(encodeJson, this.#probe(wanted.queue));
@@ -100,18 +102,18 @@ export class QueueOperations {
       case "canceled":
         return request.reply(encodeJson, await this.#outcomes.awaitCanceled(wanted));
       case "findFinished":
-        return request.reply(encodeJobList, await this.#outcomes.findFinished(wanted));
+        return this.#replyJobs(request, await this.#outcomes.findFinished(wanted));
       case "superseded": {
         const id = Buffer.from(wanted.id, "base64");
         return request.reply(encodeJson, await this.#index.hasUniqueAfter(id, wanted.offset));
       }
       case "listFinished": {
         using _memory = await reserve(LIST_BYTES);
-        return request.reply(encodeJobList, await this.#outcomes.listFinished(wanted));
+        return this.#replyJobs(request, await this.#outcomes.listFinished(wanted));
       }
       case "list": {
         using _memory = await reserve(LIST_BYTES);
-        return request.reply(encodeJobList, await this.#list(wanted));
+        return this.#replyJobs(request, await this.#list(wanted));
       }
       default: {
         // A cancellation in advance adds nothing to the entries of that level.
@@ -122,6 +124,31 @@ export class QueueOperations {
       }
     }
   };
+
+  /** The offset of a job that was lost with an earlier history must not name the job that has it now. */
+  #withoutLost(wanted: QueueRequest): QueueRequest {
+    if (wanted.op === "results") {
+      const current = this.#offsetsOf(wanted);
+      return { ...wanted, jobs: wanted.jobs.map(([offset, hash]) => [current(offset), hash]) };
+    }
+    return "offset" in wanted
+      ? { ...wanted, offset: this.#offsetsOf(wanted)(wanted.offset) }
+      : wanted;
+  }
+
+  #offsetsOf({ history }: QueueRequest): (offset: number) => number {
+    return history === undefined
+      ? (offset) => offset
+      : offsetsFrom(history, this.#group.groupId, this.#partition.state.histories);
+  }
+
+  #replyJobs(request: IncomingRequest, { jobs, nextOffset }: JobList): void {
+    const history = historyName(
+      this.#group.groupId,
+      historyTermOf(this.#partition.state.histories),
+    );
+    request.reply(encodeJobList, { jobs: jobs.map((job) => ({ ...job, history })), nextOffset });
+  }
 
   /** A plan that is only read. */
   viewOf(queue: string): WorkPlan {
@@ -279,8 +306,11 @@ export class QueueOperations {
     return { settings, counts, details: { ...finished, isExact: isExact === true } };
   }
 
-  #duplicates({ queue, offsets }: QueueRequest<"duplicates">): QueueReply<"duplicates"> {
-    const stored = this.#stored(queue)?.control?.notes.duplicate;
+  #duplicates(wanted: QueueRequest<"duplicates">): QueueReply<"duplicates"> {
+    const { queue, offsets } = wanted;
+    const current = this.#offsetsOf(wanted);
+    const isLost = offsets.some((offset) => current(offset) !== offset);
+    const stored = isLost ? undefined : this.#stored(queue)?.control?.notes.duplicate;
     const notes = offsets.flatMap((offset) => {
       const note = stored?.all.get(offset);
       return note === undefined ? [] : [[offset, note.text] as const];

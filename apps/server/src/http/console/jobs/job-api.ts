@@ -267,7 +267,7 @@ function jobOf(given: Parameters): JobRef {
   if (job === null) {
     throw new HttpError("DT_HTTP_REQUEST", "job: must be a position such as 0/17");
   }
-  return job;
+  return { ...job, history: given.text("history") ?? undefined };
 }
 
 function show(job: AnyJobInfo): ShownJob {
@@ -275,6 +275,7 @@ function show(job: AnyJobInfo): ShownJob {
   const { key, value, headers, timestampMs } = message;
   return {
     position: formatJobRef(job),
+    history: job.history,
     id: id === null ? null : textOf(Buffer.from(id)),
     state,
     priority,

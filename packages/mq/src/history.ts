@@ -1,0 +1,63 @@
+import { is, type Rule } from "@dt/codec/internal";
+
+/*
+ * A restore or a recovery starts a new history of a partition, which reuses the offsets of the lost messages. An offset therefore
+ * names a message only together with a *history term*: the first raft term of the history in which it was obtained, or 0 for the
+ * first history. Later histories have higher terms. See docs/internals/work-queues.md.
+ */
+
+/** The start of a partition's history. */
+interface PartitionHistory {
+  readonly term: number;
+  /** The offset of its first message. The messages before it have survived. */
+  readonly offset: number;
+  readonly timestampMs: number;
+}
+
+/** The histories of a partition after its first one, oldest first. */
+export type Histories = readonly PartitionHistory[];
+
+/** No message has this offset. */
+const NO_OFFSET = Number.MAX_SAFE_INTEGER - 1;
+
+export function historyTermOf(histories: Histories): number {
+  return histories.at(-1)?.term ?? 0;
+}
+
+/** The offset from which the messages of a history are lost. Infinity for the current history. */
+export function endOfHistory(histories: Histories, historyTerm: number): number {
+  return histories.find(({ term }) => term > historyTerm)?.offset ?? Infinity;
+}
+
+/**
+ * Whether `offset` may have named another message in that history. This holds for every offset of an abandoned history that
+ * the partition does not descend from, as after the restore of another backup.
+ */
+function isLost(histories: Histories, historyTerm: number, offset: number): boolean {
+  const end = endOfHistory(histories, historyTerm);
+  const isAncestor = historyTerm === 0 || histories.some(({ term }) => term === historyTerm);
+  return offset >= end || (end < Infinity && !isAncestor);
+}
+
+/** The value of `JobRef.history`. The raft group tells a topic from a lost one of the same name. */
+export function historyName(groupId: number, historyTerm: number): string {
+  return `${groupId}.${historyTerm}`;
+}
+
+export const HISTORY_NAME: Rule = is.optional(
+  is.matching(
+    "the history of a job",
+    (name: unknown) => typeof name === "string" && /^\d{1,10}\.\d{1,10}$/u.test(name),
+  ),
+);
+
+/** Returns a function that replaces the offsets of the named history's lost messages with one that no message has. */
+export function offsetsFrom(
+  name: string,
+  groupId: number,
+  histories: Histories,
+): (offset: number) => number {
+  const [ownGroupId, historyTerm = 0] = name.split(".").map(Number);
+  return (offset) =>
+    ownGroupId !== groupId || isLost(histories, historyTerm, offset) ? NO_OFFSET : offset;
+}

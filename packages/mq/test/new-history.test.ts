@@ -1,0 +1,347 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import {
+  applyRecovery,
+  ClusterAdmin,
+  planRecovery,
+  restoreBackup,
+  saveBackup,
+  startNode,
+} from "@dt/cluster";
+import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { addBroker, offlineQueue } from "../src/broker/index.ts";
+import { connect, type Consumer, type GroupConsumer, type JobRef } from "../src/index.ts";
+import { PartitionState } from "../src/partition/partition-state.ts";
+
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
+
+const QUIET = { onError() {} };
+
+/** A broker with the topic `t`, which is restored at its address while the client `mq` keeps running. */
+async function start() {
+  const directory = scratchDirectory();
+  const [port = 0] = await freePorts(1);
+  const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+  let restores = 0;
+  const identity = () => ({
+    clusterId: "test",
+    nodeId: 1,
+    members,
+    dataDir: join(directory, `data-${restores}`),
+  });
+  let node = await startNode({ ...identity(), setup: addBroker });
+  const mq = await connect(members, { timeoutMs: TIMEOUT_MS });
+  onTestFinished(async () => {
+    await mq.close();
+    await node.close();
+  });
+  await mq.createTopic("t");
+  const [groupId = 0] = node.services.topics.find("t")?.groupIds ?? [];
+  const file = join(directory, "backup");
+  return {
+    mq,
+    directory,
+    groupId,
+    partition: () => node.raft.group(groupId),
+    save: async (messages = ["t"]) => {
+      rmSync(file, { force: true });
+      await saveBackup(file, { endpoints: members, messages, queue: offlineQueue });
+    },
+    restore: async () => {
+      await node.close();
+      restores++;
+      await restoreBackup(file, { ...identity(), queue: offlineQueue });
+      node = await startNode({ ...identity(), setup: addBroker });
+    },
+    /** The messages are one batch, so a consumer sees all or none of them. */
+    send: async (prefix: string, count: number) => {
+      const texts = Array.from({ length: count }, (_, at) => `${prefix} ${at}`);
+      await using producer = mq.producer();
+      await producer.sendBatch("t", texts);
+      return texts;
+    },
+  };
+}
+
+/** Reads until the test ends, and starts a new loop after DT_MQ_OFFSET_AHEAD. */
+function follow(consumer: Consumer | GroupConsumer) {
+  const seen = { texts: [] as string[], errors: [] as string[] };
+  const run = (): Promise<void> =>
+    consumer
+      .run((message) => void seen.texts.push(message.text()))
+      .catch(({ code }: { code: string }) => {
+        seen.errors.push(code);
+        return code === "DT_MQ_OFFSET_AHEAD" ? run() : undefined;
+      });
+  void run();
+  onTestFinished(() => consumer.close());
+  return seen;
+}
+
+test.each([
+  ["fewer than", 2, ["DT_MQ_OFFSET_AHEAD"]],
+  ["as many as", 3, []],
+  ["more than", 5, []],
+])("a consumer gets all new messages if they are %s the lost ones", async (_, count, errors) => {
+  const { mq, save, restore, send } = await start();
+  await send("kept", 2);
+  await save();
+  await send("lost", 3);
+  using consumer = mq.consumer("t", { ...QUIET, from: "earliest" });
+  // A consumer at the end fetches again only after its loop has taken the messages.
+  const batches = consumer.batches();
+  await batches.next();
+  consumer.pause();
+  await batches.return();
+  await restore();
+  const added = await send("new", count);
+  consumer.resume();
+  const seen = follow(consumer);
+  await expect.poll(() => seen).toEqual({ texts: added, errors });
+});
+
+test("a consumer keeps the surviving messages that its loop has not reached", async () => {
+  const { mq, save, restore, send } = await start();
+  const kept = await send("kept", 3);
+  await save();
+  await send("lost", 3);
+  using consumer = mq.consumer("t", { ...QUIET, from: "earliest" });
+  const messages = consumer[Symbol.asyncIterator]();
+  await messages.next();
+  await restore();
+  await expect.poll(() => consumer.positions()).toMatchObject([{ offset: 1 }]);
+  await messages.return();
+  const added = await send("new", 4);
+  const seen = follow(consumer);
+  await expect.poll(() => seen.texts).toEqual([...kept.slice(1), ...added]);
+});
+
+test("a running group skips nothing and its successor repeats nothing, with or without saved messages", async () => {
+  const { mq, save, restore, send } = await start();
+  const member = mq.group("g", "t", QUIET);
+  const seen = follow(member);
+  const sent: string[] = [];
+  const deliver = async (prefix: string, count: number): Promise<void> => {
+    sent.push(...(await send(prefix, count)));
+    await expect.poll(() => seen.texts).toEqual(sent);
+    await member.commit();
+  };
+  for (const messages of [["t"], []]) {
+    await deliver("kept", 2);
+    await save(messages);
+    await deliver("lost", 3);
+    await restore();
+    await deliver("new", 5);
+  }
+  await member.close();
+  const next = follow(mq.group("g", "t", QUIET));
+  const last = await send("last", 1);
+  await expect.poll(() => next.texts).toEqual(last);
+});
+
+test("a commit from before a restore does not make the next member skip", async () => {
+  const { mq, save, restore, send } = await start();
+  const member = mq.group("g", "t", { ...QUIET, commitEveryMs: 0 });
+  member.open();
+  await until(() => member.positions().length > 0);
+  await save();
+  await send("lost", 3);
+  const paused = Promise.withResolvers<void>();
+  void member.run(() => paused.resolve(member.pause()));
+  await paused.promise;
+  await restore();
+  const added = await send("new", 5);
+  await member.close();
+  const seen = follow(mq.group("g", "t", QUIET));
+  await expect.poll(() => seen.texts).toEqual(added);
+});
+
+test("a lost group that started at the end continues with the first new message", async () => {
+  const { mq, save, restore, send } = await start();
+  await send("earlier", 2);
+  await save();
+  const revoked = Promise.withResolvers<void>();
+  const member = mq.group("g", "t", {
+    ...QUIET,
+    from: "latest",
+    onRevoked: () => revoked.resolve(),
+  });
+  const seen = follow(member);
+  await until(() => member.positions().length > 0);
+  await restore();
+  const added = await send("new", 3);
+  await revoked.promise;
+  await expect.poll(() => [...new Set(seen.texts)]).toEqual(added);
+});
+
+test("the outcome of a lost job does not count for the job that has its offset now", async () => {
+  const { mq, save, restore } = await start();
+  const queue = mq.topic<string>("t").queue<string>("q");
+  await queue.send("kept", { delayMs: 3_600_000 });
+  await save();
+  const gates = new Map<string, () => void>();
+  const tries: number[] = [];
+  const work = () => {
+    const worker = queue.worker({ ...QUIET, leaseMs: 3_600_000 });
+    void worker.run(async ({ value }, job) => {
+      tries.push(job.tries);
+      await new Promise<void>((resolve) => gates.set(value, resolve));
+      return value;
+    });
+    return worker;
+  };
+  const old = work();
+  const lost = await queue.send("lost", { keepResult: true });
+  const awaited = queue.result(lost).catch((error: unknown) => error);
+  await until(() => gates.has("lost"));
+  await restore();
+  const added = await queue.send("new", { keepResult: true });
+  await using _worker = work();
+  await until(() => gates.has("new"));
+  gates.get("lost")?.();
+  await old.close();
+  gates.get("new")?.();
+  expect(added.offset).toBe(lost.offset);
+  expect(await queue.result(added)).toBe("new");
+  expect(tries).toEqual([1, 1]);
+  expect(await awaited).toMatchObject({ code: "DT_MQ_JOB_GONE" });
+  await expect(queue.result(lost)).rejects.toMatchObject({ code: "DT_MQ_JOB_GONE" });
+});
+
+test("a handle reaches its own job or none", async () => {
+  const { mq, save, restore } = await start();
+  const queue = mq.topic<string>("t").queue("q");
+  const kept = await queue.send("kept", { keepResult: true });
+  await save();
+  const lost = await queue.send("lost");
+  const handles = [lost, JSON.parse(JSON.stringify(lost)), await queue.get(lost)] as JobRef[];
+  await restore();
+  const added = await queue.send("new");
+  for (const job of handles) {
+    expect(await queue.getAny(job)).toBeNull();
+    for (const change of ["runNow", "retry", "cancel", "remove"] as const) {
+      expect(await queue[change](job)).toBe(false);
+    }
+  }
+  expect(await queue.get(kept)).toMatchObject({ value: "kept" });
+  expect(await queue.get(added)).toMatchObject({ value: "new" });
+  expect(await queue.get({ partition: 0, offset: lost.offset })).toMatchObject({ value: "new" });
+});
+
+test("the handle of a lost dead job does not reach another dead letter", async () => {
+  const { mq, save, restore } = await start();
+  await mq.createTopic("dead");
+  const queue = mq.topic<string>("t").queue("q", { deadLetterTopic: "dead" });
+  const fail = async (value: string) => {
+    await using producer = mq.producer();
+    await producer.send("t", JSON.stringify(value));
+    const worker = queue.worker({ ...QUIET, maxTries: 1 });
+    await worker.run(() => {
+      void worker.close();
+      throw new Error("failed");
+    });
+    return (await queue.list("dead")).jobs[0] as JobRef;
+  };
+  await save();
+  const lost = await fail("lost");
+  await restore();
+  const added = await fail("new");
+  expect(added.deadLetter).toEqual(lost.deadLetter);
+  expect([await queue.retry(lost), await queue.remove(lost)]).toEqual([false, false]);
+  expect(await queue.retry(added)).toBe(true);
+});
+
+test("the producer and the handles of a lost topic do not reach a new one", async () => {
+  const { mq, save, restore } = await start();
+  await save();
+  await mq.createTopic("lost");
+  const queue = mq.topic<string>("lost").queue("q");
+  const job = await queue.send("old");
+  await using producer = mq.producer({ idempotent: false });
+  await producer.send("lost", "1");
+  await restore();
+  await mq.createTopic("other");
+  await expect(producer.send("lost", "2")).rejects.toMatchObject({
+    code: "DT_RAFT_GROUP_NOT_FOUND",
+  });
+  await mq.createTopic("lost");
+  expect(await queue.send("new")).toEqual(job);
+  expect(await queue.get(job)).toBeNull();
+});
+
+test("a replica that is added after a restore has the feature level and the history", async () => {
+  const { mq, directory, groupId, partition, save, restore, send } = await start();
+  await send("kept", 2);
+  await save();
+  await restore();
+  const [port = 0] = await freePorts(1);
+  const self = { nodeId: 2, host: "127.0.0.1", port };
+  const dataDir = join(directory, "added");
+  const added = await startNode({
+    clusterId: "test",
+    nodeId: 2,
+    members: [],
+    listen: self,
+    dataDir,
+    setup: addBroker,
+  });
+  onTestFinished(() => added.close());
+  const admin = new ClusterAdmin(mq.raft, { timeoutMs: TIMEOUT_MS });
+  await admin.addNode(self);
+  await admin.groups.change(groupId, { members: [1, 2] });
+  const replica = () => added.raft.group(groupId);
+  await expect
+    .poll(() => (replica()?.stateMachine as PartitionState | undefined)?.histories)
+    .toMatchObject([{ offset: 2 }]);
+  expect(replica()?.status().level).toBe(partition()?.status().level);
+});
+
+test("a recovery moves a running consumer back and ends the handles of lost jobs", async () => {
+  const directory = scratchDirectory();
+  const members = (await freePorts(3)).map((port, at) => ({
+    nodeId: at + 1,
+    host: "127.0.0.1",
+    port,
+  }));
+  const open = async (nodeId: number) => {
+    const dataDir = join(directory, String(nodeId));
+    const node = await startNode({ clusterId: "test", nodeId, members, dataDir, setup: addBroker });
+    onTestFinished(() => node.close());
+    return node;
+  };
+  const [survivor, ...others] = await Promise.all([open(1), open(2), open(3)]);
+  const mq = await connect(members, { timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => mq.close());
+  await mq.createTopic("t", { replicas: 3 });
+  const queue = mq.topic<number>("t").queue("q");
+  const seen = follow(mq.consumer("t", { ...QUIET, from: "earliest" }));
+  await queue.send(1);
+  const { partitions, topics } = survivor.services;
+  await until(() => Boolean(partitions.retainedBytes(topics.find("t")?.groupIds[0] ?? 0)));
+  await survivor.close();
+  const lost = await queue.send(2);
+  await until(() => seen.texts.length === 2);
+  await Promise.all(others.map((node) => node.close()));
+  const options = { keep: members.slice(0, 1), start: members, queue: offlineQueue };
+  await applyRecovery(await planRecovery(join(directory, "1"), options));
+  await open(1);
+  expect(await queue.send(3)).toMatchObject({ offset: lost.offset });
+  expect(await queue.get(lost)).toBeNull();
+  await expect.poll(() => seen.texts).toEqual(["1", "2", "3"]);
+});
+
+test("a snapshot has the histories from feature level 5, and the released format below it", async () => {
+  const state = new PartitionState();
+  const released = state.takeSnapshot(4).next(1000);
+  state.startHistory({ index: 1, term: 2 ** 24, timestampMs: 7, level: 4, isLate: false });
+  expect(state.takeSnapshot(4).next(1000)).toEqual(released);
+  const bytes = state.takeSnapshot(5).next(1000) as Buffer;
+  expect(bytes.toString("hex")).toBe("03000000010001808004000000000000000001808080080007");
+  const restored = new PartitionState();
+  await restored.restoreSnapshot(Readable.from([bytes]));
+  expect(restored.histories).toEqual([{ term: 2 ** 24, offset: 0, timestampMs: 7 }]);
+});
