@@ -89,8 +89,8 @@ export default defineConfig({
     maxWorkers: Math.ceil(2.5 * availableParallelism()),
     sequence: { sequencer: ListOrder },
     // These timeouts only catch hung tests. A busy machine may be ten times slower.
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
     expect: { poll: { timeout: 60_000, interval: 20 } },
     // Many tests cause process warnings on purpose. They still receive the `warning` event.
     // Node 22.12 needs a flag for node:sqlite.

@@ -1,12 +1,10 @@
 import { tmpdir } from "node:os";
 import { needs } from "@dt/test-kit";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { runBacklogBench } from "../src/mq/backlog-bench.ts";
 import { runDelayedBench } from "../src/mq/delayed-bench.ts";
 import { compareWithBullMq } from "../src/peers/compare-bullmq.ts";
 import { REDIS_PROGRAM, redisVersion } from "../src/peers/redis-target.ts";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const SMALL = { messageSize: 16, inFlight: 10, seconds: 0.3, directory: tmpdir(), nodeFlags: [] };
 

@@ -101,7 +101,7 @@ describe("a node that accepts connections and never responds", () => {
   ])(
     "blocks %s only until its timeout",
     async (line) => {
-      const silent = createServer((socket) => socket.on("error", () => undefined));
+      const silent = createServer((socket) => socket.on("error", () => undefined).resume());
       silent.listen(0, "127.0.0.1");
       await once(silent, "listening");
       onTestFinished(() => void silent.close());

@@ -1,12 +1,10 @@
 import { join } from "node:path";
 import { formatAddress, type Cluster } from "@dt/server";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { prepareNew, restore } from "./restored.kit.ts";
 import { dt as run, type Finished } from "./run-dt.kit.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 60_000 });
 
 const { cluster: old, directory } = await shareCluster(QUICK);
 

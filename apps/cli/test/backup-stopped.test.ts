@@ -12,14 +12,12 @@ import {
   startCluster,
   type Cluster,
 } from "@dt/server";
-import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { Omissions } from "@dt/cluster";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { restore } from "./restored.kit.ts";
 import { dt as run, type Finished } from "./run-dt.kit.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 const { cluster: old, directory } = await shareCluster(QUICK);
 /** Only node 2 has this group. */

@@ -3,14 +3,12 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { dt, DtProcess } from "./run-dt.kit.ts";
 
 /** Generous, because the machine may stall. */
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 interface DevNode {
   readonly nodeId: number;

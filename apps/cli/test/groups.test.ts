@@ -11,12 +11,10 @@ import {
   type ClusterNode,
   type GroupRow,
 } from "@dt/server";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { shareCluster } from "./cluster.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 const { cluster, directory } = await shareCluster();
 

@@ -9,11 +9,10 @@ import { freePorts } from "@dt/raft/testing";
 import { ClusterAdmin, startCluster, TopicAdmin, type ClusterNode } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { QUICK } from "./cluster.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
 
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 const DAY_MS = 86_400_000;
 const WAIT = { timeout: TIMEOUT_MS, interval: 250 };
 

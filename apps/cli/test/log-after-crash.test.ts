@@ -10,13 +10,11 @@ import {
   type FileLog,
 } from "@dt/raft-log-file";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { packDirectory, unpackDirectory } from "./released/packed-directory.ts";
 import { SummingMachine } from "./released/summing-machine.ts";
 import { dt } from "./run-dt.kit.ts";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const RELEASED = new URL("../../test/released/a21dfb20/", import.meta.url);
 const SELF = { nodeId: 1, host: "127.0.0.1", port: 7001 };

@@ -1,10 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { dt as run, DtProcess, type Finished, type RunOptions } from "./run-dt.kit.ts";
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 const { cluster, directory } = await shareCluster(QUICK);
 const place = { cwd: directory, env: { DT_ENDPOINTS: cluster.endpoints } };

@@ -1,9 +1,7 @@
 import { freePorts } from "@dt/raft/testing";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt, DtProcess } from "./run-dt.kit.ts";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const [port] = await freePorts(1);
 const NO_CLUSTER = ["--endpoints", `127.0.0.1:${port}`, "--timeout", "200"];

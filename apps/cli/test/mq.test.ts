@@ -3,12 +3,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text as textIn } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { DT, dt as run, DtProcess, type Finished, type RunOptions } from "./run-dt.kit.ts";
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 const { cluster, directory } = await shareCluster(QUICK);
 

@@ -1,10 +1,8 @@
 import { formatAddress, type NodeRow, type Placement } from "@dt/server";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { shareCluster } from "./cluster.kit.ts";
 import { dt as run, DtProcess } from "./run-dt.kit.ts";
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 const { cluster, directory } = await shareCluster();
 

@@ -18,8 +18,6 @@ import { main } from "../src/main.ts";
 import { createProgram } from "../src/program.ts";
 import { dt, type Finished } from "./run-dt.kit.ts";
 
-vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
-
 const cwd = scratchDirectory(afterAll);
 const save = (name: string, text: string): string => {
   writeFileSync(join(cwd, name), text);

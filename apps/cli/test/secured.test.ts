@@ -5,15 +5,13 @@ import { RpcClient, RpcError, RpcServer, scramCredentials } from "@dt/rpc";
 import { startCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { Authority } from "./certificates.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
 import { QUICK } from "./cluster.kit.ts";
 
 /** Generous, because the machine may stall. */
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS, hookTimeout: 2 * TIMEOUT_MS });
 
 const authority = await Authority.create();
 const directory = scratchDirectory(afterAll);

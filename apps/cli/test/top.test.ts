@@ -2,12 +2,10 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster } from "@dt/server";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import type { LoadSample } from "../src/top/sample.ts";
 import { dt, DT } from "./run-dt.kit.ts";
 import { NEEDS_TERMINAL, typeInto } from "./terminal.kit.ts";
-
-vi.setConfig({ testTimeout: 120_000 });
 
 it("shows the load of a cluster, and why a stopped node has no metrics", async () => {
   const directory = scratchDirectory();

@@ -5,12 +5,11 @@ import { RaftClient } from "@dt/raft";
 import { ClusterAdmin, startCluster, TopicAdmin } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { afterAll, afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, afterEach, expect, onTestFinished, test } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { ConstantLoad } from "./constant-load.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
 
-vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 const WAIT = { timeout: TIMEOUT_MS, interval: 100 };
 const FETCH_COMMAND = 97;
 

@@ -4,11 +4,9 @@ import { KvClient } from "@dt/kv";
 import { TopicAdmin } from "@dt/mq/broker";
 import { MqClient } from "@dt/mq";
 import { TIMEOUT_MS } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { ask } from "./monitored-nodes.ts";
 import { startSecured } from "./secured-node.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const lacks = (permission: string, key: string): string =>
   `permission denied: scram:bob lacks the ${permission} permission on the key "${key}"`;

@@ -4,14 +4,12 @@ import { connect } from "node:http2";
 import { promisify } from "node:util";
 import { KvClient } from "@dt/kv";
 import { parseScramSecret, makeScramSecret } from "@dt/rpc";
-import { needsPrograms, TIMEOUT_MS, until } from "@dt/test-kit";
+import { needsPrograms, until } from "@dt/test-kit";
 import { Etcd3, Range } from "etcd3";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { LoginTokens } from "../src/endpoints/login-tokens.ts";
 import { ask, type AtEnd } from "./monitored-nodes.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
 const run = promisify(execFile);
 const ends: (() => void | Promise<void>)[] = [];

@@ -1,11 +1,9 @@
 import { once } from "node:events";
 import { request as sendRequest, type IncomingMessage } from "node:http";
 import { freePorts } from "@dt/raft/testing";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ask, startNodes } from "./monitored-nodes.ts";
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 /** Watches a key through the gateway, and collects the response lines. */
 async function watch(port: number, key: string): Promise<readonly string[]> {

@@ -5,11 +5,9 @@ import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { int16, int32, openFrames, request, text, type Frames } from "@dt/test-kit/kafka-frames";
 import { Producer, SASLMechanisms, stringSerializers } from "@platformatic/kafka";
 import { Kafka, logLevel, type SASLOptions } from "kafkajs";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { AtEnd } from "./monitored-nodes.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
 const run = promisify(execFile);
 const DENIED = /not authorized|authorization failed/iu;

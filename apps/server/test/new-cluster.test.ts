@@ -5,11 +5,9 @@ import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { Kafka, logLevel } from "kafkajs";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { ClusterAdmin, ClusterAcl, CONFIG_GROUP_ID, TopicAdmin } from "../src/index.ts";
 import { ask, startNodes, type AtEnd } from "./monitored-nodes.ts";
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS, hookTimeout: TIMEOUT_MS });
 
 describe.each([
   ["a single new node", 1, 1],

@@ -4,10 +4,8 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { blob, int16, int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { ask, startNodes } from "./monitored-nodes.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const MIB = 1 << 20;
 /** Frames that are smaller than a snapshot chunk, a batch of a producer and the largest value. */

@@ -1,10 +1,8 @@
 import { connect, constants, type ClientHttp2Stream, type OutgoingHttpHeaders } from "node:http2";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { until } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { startStore } from "./start-store.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 test("the npm package etcd3 elects a leader, and the next candidate after it resigns", async () => {
   const addresses = await startStore(3);

@@ -1,11 +1,9 @@
 import { execFile, spawn } from "node:child_process";
 import { promisify } from "node:util";
-import { needsPrograms, TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { needsPrograms, until } from "@dt/test-kit";
+import { expect, onTestFinished, test } from "vitest";
 import { startEtcd } from "./start-etcd.ts";
 import { startStore } from "./start-store.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const run = promisify(execFile);
 

@@ -1,10 +1,7 @@
 import { memoryBudget } from "@dt/rpc";
-import { TIMEOUT_MS } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { startStore } from "./start-store.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const MEGABYTE = Buffer.alloc(1e6);
 

@@ -1,9 +1,7 @@
 import { connect } from "node:http2";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { expect, onTestFinished, test } from "vitest";
 import { startStore } from "./start-store.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const encode = (text: string): string => Buffer.from(text).toString("base64");
 const name = encode("head");

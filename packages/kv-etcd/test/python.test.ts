@@ -1,9 +1,7 @@
-import { findPython, runPython, TIMEOUT_MS } from "@dt/test-kit";
-import { expect, test, vi } from "vitest";
+import { findPython, runPython } from "@dt/test-kit";
+import { expect, test } from "vitest";
 import { startEtcd } from "./start-etcd.ts";
 import { startStore } from "./start-store.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 /** Prints the result of each call. */
 const PROGRAM = `

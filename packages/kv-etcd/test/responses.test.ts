@@ -1,10 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, test, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { expect, test } from "vitest";
 import { startEtcd } from "./start-etcd.ts";
 import { startStore } from "./start-store.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
 type Call = readonly [path: string, body: Json];

@@ -1,11 +1,9 @@
 import { once, type EventEmitter } from "node:events";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { until } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi, type TestContext } from "vitest";
 import { startEtcd } from "./start-etcd.ts";
 import { startStore } from "./start-store.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 interface Stream<T> {
   write(request: T): unknown;

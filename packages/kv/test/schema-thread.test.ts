@@ -9,10 +9,13 @@ const VALID = { violations: [], others: [] };
 const values = new Map([["name", Buffer.from(`${"a".repeat(60)}b`)]]);
 
 it("ends a slow check while the event loop runs, and continues with the next one", async () => {
-  const thread = new SchemaThread({ ...LIMITS, timeoutMs: 4000 });
+  const limits = { ...LIMITS, timeoutMs: 4000 };
+  const thread = new SchemaThread(limits);
   const slow = thread.check(values, { properties: { name: { pattern: "^(a+)+$" } } }, false);
   const next = thread.check(values, {}, false);
   expect(await Promise.race([slow, next, sleep(1000, "timer")])).toBe("timer");
+  // The next check includes the start of a thread, which is slow on a busy machine.
+  limits.timeoutMs = LIMITS.timeoutMs;
   await expect(slow).rejects.toThrow(/^DT_KV_RELEASE_INVALID: .* more than 4000 ms/u);
   expect(await next).toEqual(VALID);
 });

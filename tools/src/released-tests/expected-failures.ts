@@ -122,7 +122,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: "an application with only shared settings got 404, and could not start",
   },
   {
-    releases: ["2cc2ba62", "b04252e8"],
+    releases: ["2cc2ba62", "b04252e8", "cddabb38"],
     file: "apps/server/test/metrics-page.test.ts",
     tests: ["exports the metrics and labels"],
     kind: "internals",

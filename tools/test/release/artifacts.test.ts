@@ -5,13 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { needs, needsPrograms, TIMEOUT_MS } from "@dt/test-kit";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { Terminal } from "../guides/terminal.ts";
 import { brokenLinks, pagesOf } from "../links.kit.ts";
 import { root, userEnv } from "../user-machine.kit.ts";
 import { buildImage, rooted, type Stage } from "./image.ts";
-
-vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 
 const read = (...path: string[]): string => fs.readFileSync(join(...path), "utf8");
 const { version, exports } = JSON.parse(read(root, "package.json")) as {

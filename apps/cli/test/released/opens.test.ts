@@ -153,7 +153,10 @@ describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0"])(
       const clusterId = (await readIdentity(nodeFileSystem, dataDir))?.clusterId ?? "";
       writeFileSync(
         join(cluster.directory, "cluster.json"),
-        JSON.stringify({ clusterId, nodes: [{ nodeId: 1, host: "127.0.0.1", port: 1 }] }),
+        JSON.stringify({
+          clusterId,
+          nodes: [{ nodeId: 1, host: "127.0.0.1", port: cluster.node(1).port }],
+        }),
       );
       const renamed = await prepareNode(cluster.directory);
       await renamed.start();

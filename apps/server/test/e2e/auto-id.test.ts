@@ -6,13 +6,11 @@ import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { QUICK } from "./scratch.ts";
 import { ServerProcess } from "./server-process.ts";
-
-vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 /** Pods of a StatefulSet. Their configurations differ only in the address. */
 class Pods {

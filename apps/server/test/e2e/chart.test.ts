@@ -4,16 +4,14 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual, promisify } from "node:util";
 import { makeScramSecret } from "@dt/rpc";
-import { needsPrograms, TIMEOUT_MS } from "@dt/test-kit";
+import { needsPrograms } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { selfSignedCertificate } from "../certificate.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startKubeApi } from "./kube-apiserver.ts";
 import { NEEDS_PODS, runPods } from "./pods.ts";
-
-vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 
 const CHART = fileURLToPath(new URL("../../../../../deploy/chart", import.meta.url));
 const SECURE =

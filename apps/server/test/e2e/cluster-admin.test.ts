@@ -1,7 +1,7 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   ClusterAdmin,
   CONFIG_GROUP_ID,
@@ -11,8 +11,6 @@ import {
   type PlacementStrategy,
 } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 function clientOf({ nodes }: Pick<Cluster, "nodes">): RaftClient {
   const raft = new RaftClient({ endpoints: nodes, timeoutMs: TIMEOUT_MS });

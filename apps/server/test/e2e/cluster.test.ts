@@ -19,8 +19,6 @@ import {
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
 
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
-
 const LAUNCHER = fileURLToPath(new URL("launcher.kit.js", import.meta.url));
 
 function clientOf(cluster: Cluster): RaftClient {

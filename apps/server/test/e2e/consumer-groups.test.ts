@@ -2,10 +2,8 @@ import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 test("a consumer group reads everything once while nodes are killed", async () => {
   const cluster = await scratchCluster();

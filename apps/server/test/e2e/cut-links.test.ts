@@ -1,11 +1,9 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { CONFIG_GROUP_ID, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 test("a partitioned leader is replaced, also after a restart, and follows when the partition heals", async () => {
   const cluster = await scratchCluster();

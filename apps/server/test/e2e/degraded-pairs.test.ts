@@ -1,7 +1,7 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   ClusterAdmin,
   riskOfAbsence,
@@ -10,8 +10,6 @@ import {
   type GroupRow,
 } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 
 interface DegradedPair {
   readonly cluster: Cluster;

@@ -3,13 +3,11 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import type { InjectedFault } from "@dt/raft-log-file/testing";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { expect, it, onTestFinished } from "vitest";
 import { type ClusterNode, ExitCode, CONFIG_GROUP_ID, type NodeSettings } from "../../src/index.ts";
 import type { FaultMessage } from "./faulty-server.kit.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const PROGRAM = fileURLToPath(new URL("faulty-server.kit.js", import.meta.url));
 const SEGMENTS = `/${CONFIG_GROUP_ID}/log/`;

@@ -12,8 +12,6 @@ import { CONFIG_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/ind
 import { QUICK, scratchCluster } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
 
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
-
 const DISK_BYTES = 160 << 20;
 
 /** Fills the remaining space of a disk, to the last block. */

@@ -3,13 +3,11 @@ import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { expect, it, onTestFinished } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const DISK_BYTES = { tmpfs: 12 << 20, btrfs: 160 << 20 } as const;
 const LEFT_BYTES = 8 << 20;

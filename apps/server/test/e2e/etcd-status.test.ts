@@ -1,12 +1,10 @@
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { expect, onTestFinished, test } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { watchWithLeader } from "./leader-watch.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 interface Status {
   readonly leader?: string;

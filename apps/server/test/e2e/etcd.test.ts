@@ -1,12 +1,10 @@
 import { freePorts } from "@dt/raft/testing";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { until } from "@dt/test-kit";
 import { Etcd3 } from "etcd3";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { ask, startNodes } from "../monitored-nodes.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { watchWithLeader } from "./leader-watch.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 test("the npm package etcd3 stores, watches, locks and elects through any node", async () => {
   const { addresses } = await startWithEndpoint("etcd", 3);

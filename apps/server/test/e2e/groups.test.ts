@@ -5,7 +5,7 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { createClient, RpcClient } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   GroupAdmin,
   GroupsDefinition,
@@ -17,8 +17,6 @@ import {
 } from "../../src/index.ts";
 import { COUNT_COMMAND } from "./counter-command.ts";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 /** The command that clients use to locate a group. See locate.ts in @dt/raft. */
 const LOCATE_COMMAND = 69;

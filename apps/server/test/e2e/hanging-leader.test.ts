@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { expect, it, onTestFinished } from "vitest";
 import { type ClusterNode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 /** Starts three processes and a client that knows the leader, and then pauses the leader. */
 async function fixture(session = false) {

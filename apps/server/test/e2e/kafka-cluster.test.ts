@@ -3,10 +3,13 @@ import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import { Admin } from "@platformatic/kafka";
-import { ConfigResourceTypes, Kafka, logLevel } from "kafkajs";
+import kafkajs, { Kafka, logLevel } from "kafkajs";
 import { expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { preparedCluster } from "./scratch.ts";
+
+// Node does not detect all named exports of this CommonJS module.
+const { ConfigResourceTypes } = kafkajs;
 
 const POLL = { timeout: TIMEOUT_MS, interval: 200 };
 

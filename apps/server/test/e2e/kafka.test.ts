@@ -13,21 +13,20 @@ import {
   stringSerializers,
 } from "@platformatic/kafka";
 import { RaftAdmin, RaftClient } from "@dt/raft";
-import {
+import kafkajs, { Kafka, logLevel } from "kafkajs";
+import { expect, onTestFinished, test } from "vitest";
+import { TopicAdmin } from "../../src/index.ts";
+import { startWithEndpoint } from "./endpoint-cluster.ts";
+
+// Node does not detect all named exports of this CommonJS module.
+const {
   AclOperationTypes,
   AclPermissionTypes,
   AclResourceTypes,
   CompressionCodecs,
   ConfigResourceTypes,
-  Kafka,
-  logLevel,
   ResourcePatternTypes,
-} from "kafkajs";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicAdmin } from "../../src/index.ts";
-import { startWithEndpoint } from "./endpoint-cluster.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
+} = kafkajs;
 
 const run = promisify(execFile);
 const DT = fileURLToPath(new URL("../../../../cli/bin/dt.mjs", import.meta.url));

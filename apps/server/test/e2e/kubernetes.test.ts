@@ -1,9 +1,7 @@
-import { needsPrograms, TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, test, vi } from "vitest";
+import { needsPrograms, until } from "@dt/test-kit";
+import { expect, test } from "vitest";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startKubeApi, type KubeObject } from "./kube-apiserver.ts";
-
-vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 
 const WIDGETS = "/apis/dt.test/v1/widgets";
 const DEFINITION = {

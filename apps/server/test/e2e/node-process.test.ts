@@ -5,14 +5,12 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { NEEDS_LINUX, TIMEOUT_MS, until } from "@dt/test-kit";
+import { NEEDS_LINUX, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { ExitCode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 const LOADING = new URL("hangup-while-loading.kit.js", import.meta.url).href;

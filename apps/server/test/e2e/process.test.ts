@@ -4,14 +4,12 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { needs, TIMEOUT_MS, until } from "@dt/test-kit";
+import { needs, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { ClusterAdmin, ExitCode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
 import type { Strange } from "./strange-server.kit.ts";
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 /** The offset of the format version in the `identity` file. */
 const VERSION_AT = 8;

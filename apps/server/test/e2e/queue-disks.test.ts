@@ -2,12 +2,10 @@ import { fileURLToPath } from "node:url";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { TopicAdmin, type ClusterNode } from "../../src/index.ts";
 import type { FaultMessage } from "./faulty-server.kit.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const PROGRAM = fileURLToPath(new URL("faulty-server.kit.js", import.meta.url));
 

@@ -1,11 +1,9 @@
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const TOPIC = "history";
 

@@ -5,12 +5,10 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { askNodes, CONFIG_GROUP_ID, prepareCluster, type NodeReport } from "../../src/index.ts";
 import { FLIPPED_FILE, FLIPPED_KEY } from "./flipped-server.kit.ts";
 import { QUICK } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 it("detects a replica with one flipped bit in memory, and reports it until it is repaired", async () => {
   const cluster = await prepareCluster({

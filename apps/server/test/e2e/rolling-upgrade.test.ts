@@ -5,12 +5,10 @@ import { KvClient } from "@dt/kv";
 import { KNOWN_LEVEL, RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { CONFIG_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
 import { EARLIER_FILE } from "./earlier-wire.kit.ts";
 import { QUICK } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const earlierFile = ({ configFile }: ClusterNode): string =>
   join(dirname(configFile), EARLIER_FILE);

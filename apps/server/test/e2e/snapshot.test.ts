@@ -1,12 +1,10 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { until } from "@dt/test-kit";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const VALUE = Buffer.alloc(4096, "v");
 

@@ -6,12 +6,10 @@ import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster, QUICK } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
-
-vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const DISK_BYTES = 160 << 20;
 /** Below the 5% reserve, and enough for the tree. */

@@ -1,11 +1,9 @@
 import { MqClient, MqError, type ReceivedMessage } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { GroupAdmin, TopicAdmin } from "../../src/index.ts";
 import { sharedCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const cluster = await sharedCluster({ nodeCount: 1 });
 let topicCount = 0;

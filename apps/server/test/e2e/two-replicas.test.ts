@@ -1,11 +1,9 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { GroupAdmin, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 /** The nodes that host the group. The third node has only the witness record, which all nodes store. */
 const REPLICAS = [2, 3];

@@ -4,10 +4,8 @@ import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { scratchCluster } from "./scratch.ts";
-
-vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const WORKER = fileURLToPath(new URL("queue-worker.kit.js", import.meta.url));
 
