@@ -60,7 +60,7 @@ const BEFORE: Readonly<Record<string, readonly string[]>> = {
 
 /** These need more nodes or logins. The server's tests cover their actions `members`, `groups` and `permissions`. */
 const AUDITED_ELSEWHERE = [
-  "cluster add, cluster remove, cluster change, cluster replace, cluster take-over, cluster balance",
+  "cluster add, cluster remove, cluster change, cluster replace, cluster take-over, cluster recover, cluster balance",
   "cluster add-group, cluster remove-group, cluster set-replicas, cluster set-leader-zones, auth enable, auth disable",
 ];
 

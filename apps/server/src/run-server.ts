@@ -147,10 +147,11 @@ async function serveUntilStopped(
   };
   const onGroupFailed = (error: RaftError): void =>
     rejoins && isAbandoned(error) ? restart() : stop.request({ kind: "group", error });
-  const server = await startServer(config, logger, onGroupFailed, deps).catch((error: unknown) =>
-    rejoins && error instanceof ServerError && isAbandoned(error.cause)
-      ? null
-      : Promise.reject(error),
+  const server = await startServer(config, logger, onGroupFailed, deps, restart).catch(
+    (error: unknown) =>
+      rejoins && error instanceof ServerError && isAbandoned(error.cause)
+        ? null
+        : Promise.reject(error),
   );
   if (server === null) {
     await setAside(config, logger, deps.fileSystem);

@@ -1,7 +1,7 @@
 import { ExitCode, startNode, type RunningNode } from "@dt/cluster";
 import { FreshAcl, startStep } from "@dt/cluster/internal";
 import { treeMemory } from "@dt/kv";
-import { addBroker, type Broker } from "@dt/mq/broker";
+import { addBroker, offlineQueue, type Broker } from "@dt/mq/broker";
 import type { RaftError } from "@dt/raft";
 import type { FileSystem } from "@dt/raft-log-file";
 import { memoryBudget } from "@dt/rpc";
@@ -45,6 +45,7 @@ export async function startServer(
   logger: Logger,
   onGroupFailed: (error: RaftError) => void,
   deps: ServerDeps = {},
+  restart?: () => void,
 ): Promise<RunningServer> {
   memoryBudget.limitBytes = given.memoryBudgetBytes ?? memoryBudget.limitBytes;
   treeMemory.limitBytes = given.treeMemoryBytes ?? treeMemory.limitBytes;
@@ -84,6 +85,7 @@ export async function startServer(
         logger,
         ports: portsOf(config),
         onFailed: onGroupFailed,
+        recovery: restart && { queue: offlineQueue, restart },
         async beforeOpen(starting) {
           security.useAcl(starting.guard, starting.denials);
           // Probes get a response while a long log is read.

@@ -86,3 +86,9 @@ export { LABEL, labelsOf } from "./zones/labels.ts";
 export { mayBeAudited } from "./audit/audit-events.ts";
 export { AUDIT_ACTIONS, readAudit } from "./audit/audit-record.ts";
 export { recordReveal } from "./audit/reveal-command.ts";
+export {
+  planClusterRecovery,
+  type ClusterPlan,
+  type GroupChoice,
+} from "./recovery/cluster-plan.ts";
+export { applyClusterRecovery, finishClusterRecovery } from "./recovery/cluster-recovery.ts";

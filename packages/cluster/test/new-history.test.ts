@@ -166,6 +166,9 @@ test("the abandoned majority of one group stops leading it, and its nodes keep r
   await until("the old leader to step down", () =>
     [1, 2].every((id) => site.group(id, 2)?.status().role !== "leader"),
   );
+  // With the new term, they could elect a leader that overwrites the recovered log.
+  const terms = [1, 2].map((id) => site.group(id, 2)?.status().term ?? 0);
+  expect(Math.max(...terms)).toBeLessThan(1000);
   expect([await tree.get("old"), await tree.get("later")]).toMatchObject([null, { kind: "value" }]);
   expect([...site.failures]).toEqual([]);
 });

@@ -27,7 +27,7 @@ export function registerAuditCommand(program: Command, context: CliContext): voi
       "after",
       notes(
         "Recorded before the change: `publish`, `canary`, `promote`, `rollback`, `policy`, `edit-release`, " +
-          "`delete`, `permissions`, `topic`, `delete-topic`, `groups` and `members`. A rollback after a failed wave " +
+          "`delete`, `permissions`, `topic`, `delete-topic`, `groups`, `members` and `recover`. A rollback after a failed wave " +
           "is marked `automatic`, and has the node's login. It has the login of a command that follows the rollout " +
           "only if the leader does not act.",
         "Recorded after the action: `trim`, `queue`, `delete-jobs`, `schedule`, `delete-offsets`, `drain`, " +

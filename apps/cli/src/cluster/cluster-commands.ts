@@ -5,6 +5,7 @@ import { registerGroupCommands } from "./groups-command.ts";
 import { registerLeaderZonesCommand } from "./leader-zones-command.ts";
 import { registerMemberCommands } from "./members-command.ts";
 import { registerNodeCommands } from "./nodes-command.ts";
+import { registerRecoverCommand } from "./recover-command.ts";
 import { registerWitnessCommands } from "./witness-commands.ts";
 import { registerReplicasCommand } from "./replicas-command.ts";
 import { registerSnapshotCommand } from "./snapshot-command.ts";
@@ -32,6 +33,7 @@ export function registerClusterCommands(program: Command, context: CliContext): 
   registerGroupCommands(cluster, context);
   registerReplicasCommand(cluster, context);
   registerLeaderZonesCommand(cluster, context);
+  registerRecoverCommand(cluster, context);
   registerWitnessCommands(cluster, context);
   registerTopCommand(program, context);
 }

@@ -112,7 +112,7 @@ function consumerSteps({ groups, offsets }: RecoveryPlan): (string | false)[] {
   );
   return [
     groups.some(isShortened) &&
-      "stop all consumers before this node starts: a running consumer may hold an offset after the end of a recovered partition",
+      "restart the consumers of 0.4.0 or earlier that have no committed offset: such a consumer may hold an offset after the end of a recovered partition",
     offsets.unchecked.length > 0 &&
       "before producers and consumers start, run dt mq group describe GROUP for each group in dt mq group list. Where the offset is above the end, run:",
     ...offsets.unchecked.map(

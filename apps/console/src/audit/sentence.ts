@@ -21,6 +21,7 @@ const VERBS: Readonly<Record<string, string>> = {
   members: "Changed the cluster's nodes",
   drain: "Changed the drain of",
   "take-over": "Forced a takeover on",
+  recover: "Recovered the cluster",
   backup: "Saved a backup from",
   trim: "Trimmed the topic",
   "delete-offsets": "Deleted the offsets of",

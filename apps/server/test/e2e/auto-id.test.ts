@@ -1,5 +1,6 @@
 import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { applyClusterRecovery, planClusterRecovery } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
@@ -175,4 +176,21 @@ test("two pods with lost disks do not bootstrap a second cluster while the third
     undefined,
     3,
   ]);
+});
+
+test("with node.rejoin, an abandoned pod sets its data aside and joins the recovered cluster", async () => {
+  const pods = new Pods(await freePorts(3));
+  const [, ...lost] = [0, 1, 2].map((pod) => pods.start(pod, { rejoin: true }));
+  const raft = pods.client();
+  await new KvClient(raft, { groupId: CONFIG_GROUP_ID, session: true }).put("a", "1");
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  await admin.until(({ groups }) => groups[0]?.outlook.lag === 0);
+  lost.forEach((pod) => pod.kill("SIGKILL"));
+  await Promise.all(lost.map((pod) => pod.exit));
+  const operator = pods.client();
+  const plan = await planClusterRecovery(operator, TIMEOUT_MS);
+  await applyClusterRecovery(operator, plan!, TIMEOUT_MS, () => {});
+  pods.start(1, { rejoin: true });
+  await expect.poll(async () => (await admin.look()).groups[0]?.voters).toEqual([1, 4]);
+  expect((await readIdentity(nodeFileSystem, `${pods.dataOf(1)}.removed-2`))?.nodeId).toBe(2);
 });

@@ -23,6 +23,7 @@ export const AUDIT_ACTIONS = [
   "members",
   "drain",
   "take-over",
+  "recover",
   "backup",
   "trim",
   "queue",

@@ -24,6 +24,7 @@ import type { NodeLabels } from "../zones/labels.ts";
 import type { LeaderTasks } from "./leader-tasks.ts";
 import type { NodeClient, NodeCredentials } from "./node-client.ts";
 import type { NodeHealth } from "../health/node-health.ts";
+import type { OfflineOptions } from "../recovery/offline-kinds.ts";
 
 /** The TLS settings, authentication and privileged identities of a node. */
 export interface ClusterSecurity extends AdminPolicy {
@@ -79,6 +80,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
    * serving and cannot start again. Default: the error is logged.
    */
   readonly onFailed?: ((error: RaftError) => void) | undefined;
+  /** Enables `dt cluster recover`. `restart` must close the node and start it again. @internal */
+  readonly recovery?: (OfflineOptions & { readonly restart: () => void }) | undefined;
   /** Called before any log is read, which can take long. Start health probes here. */
   readonly beforeOpen?: ((node: StartingNode) => void | Promise<void>) | undefined;
   /** Called after the config group is open and before other groups start. Its result becomes `services` of the node. */

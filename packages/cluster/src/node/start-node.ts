@@ -42,6 +42,8 @@ import { NodeHealth } from "../health/node-health.ts";
 import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { applyStaged } from "../recovery/staged-recovery.ts";
+import { addSurvivorService } from "../recovery/survivor-service.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { addWitnessService } from "../witness/witness-service.ts";
 import { Announcer } from "../zones/announcer.ts";
@@ -89,7 +91,15 @@ export async function startNode<S = undefined>(
   deps: NodeDeps = {},
 ): Promise<RunningNode<S>> {
   const settings = await startStep(ExitCode.config, INVALID_OPTIONS, () => resolve(options));
-  const { clusterId, nodeId, dataDir } = options;
+  const { clusterId, nodeId, dataDir, members, recovery } = options;
+  const recoveryProblem = await startStep(
+    ExitCode.dataDirectory,
+    "cannot use the data directory",
+    () => (recovery === undefined ? "" : applyStaged(dataDir, members, recovery)),
+  );
+  if (recoveryProblem !== "") {
+    settings.logger.error({ detail: recoveryProblem }, "cannot plan the staged recovery");
+  }
   const directory = await startStep(ExitCode.dataDirectory, "cannot use the data directory", () =>
     DataDirectory.open({ path: dataDir, clusterId, nodeId }, deps),
   );
@@ -109,7 +119,7 @@ export async function startNode<S = undefined>(
     host = created;
     await options.beforeOpen?.(host.node);
     const node = await startStep(ExitCode.group, "cannot open the config group", () =>
-      created.openConfigGroup(),
+      created.openConfigGroup(recoveryProblem),
     );
     const services = options.setup?.(node) as S;
     let port: number;
@@ -161,6 +171,7 @@ function resolve(options: NodeOptions<unknown>) {
     group: resolveGroupOptions(options.group ?? {}),
     storage: resolveFileLogOptions(options.storage ?? {}),
     security: options.security ?? NO_SECURITY,
+    restart: options.recovery?.restart,
     ports: options.ports ?? [],
     auditRetentionMs: options.auditRetentionMs ?? 0,
     compareEveryMs: options.compareEveryMs ?? COMPARE_EVERY_MS,
@@ -246,7 +257,7 @@ class NodeHost {
   }
 
   /** Opens the config group with its services, and creates the reconciler that follows its cluster metadata. */
-  async openConfigGroup(): Promise<OpenNode> {
+  async openConfigGroup(recoveryProblem: string): Promise<OpenNode> {
     const { node } = this;
     const { raft, directory, client, guard, check } = node;
     const { identity, labels, storage, security, kinds, logger, onFailed } = this.#settings;
@@ -366,6 +377,20 @@ class NodeHost {
       logger,
     });
     auditNodeCommands(node.audited, commands, nodeId);
+    const { restart } = this.#settings;
+    if (restart !== undefined) {
+      addSurvivorService({
+        raft,
+        configGroup: group,
+        reconciler,
+        source,
+        security,
+        isAudited: retentionMs > 0,
+        dataDir: directory.path,
+        problem: recoveryProblem,
+        restart,
+      });
+    }
     addWitnessService(commands, group, stateMachine);
     addAclService(commands, { group, acl, security, logger: auditLogger, audit: this.#audit });
     return {

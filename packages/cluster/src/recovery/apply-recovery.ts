@@ -135,9 +135,13 @@ async function holdMembers(
   }
 }
 
-function metadataCommands({ metadata, groups }: RecoveryPlan): ReturnType<typeof putGroupEntry>[] {
+function metadataCommands({
+  metadata,
+  groups,
+  commands = [],
+}: RecoveryPlan): ReturnType<typeof putGroupEntry>[] {
   const puts = groups.flatMap(({ groupId, nextEntry }) =>
     nextEntry === null ? [] : [putGroupEntry(groupId, nextEntry)],
   );
-  return metadata === null ? [] : [forgetWitnesses(), ...puts];
+  return [...(metadata === null ? [] : [forgetWitnesses(), ...puts]), ...commands];
 }

@@ -61,12 +61,17 @@ export function restartedEntry(entry: GroupEntry, nodeId: number): GroupEntry {
 }
 
 /** The log entry of the config group that stores a group entry. */
-export function putGroupEntry(
-  groupId: number,
-  entry: GroupEntry,
+export function putGroupEntry(groupId: number, entry: GroupEntry): ReturnType<typeof putMetadata> {
+  return putMetadata(groupKey(groupId), encodeGroupEntry(groupId, entry));
+}
+
+/** The log entry of the config group that stores a key of the cluster metadata. */
+export function putMetadata(
+  key: string,
+  value: string,
 ): { readonly bizType: number; readonly payload: Buffer } {
   const writer = new ByteWriter();
-  encodePut(writer, { key: groupKey(groupId), value: encodeGroupEntry(groupId, entry) });
+  encodePut(writer, { key, value });
   const payload = Buffer.from(writer.buf.subarray(0, writer.pos));
   return { bizType: DIRECTORY_KINDS + EntryKind.put, payload };
 }

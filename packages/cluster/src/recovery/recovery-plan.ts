@@ -44,6 +44,8 @@ export interface RecoveryPlan {
   /** Null unless the config group of a cluster is recovered. @internal */
   readonly metadata: ClusterMetadata | null;
   readonly offsets: OffsetPlan;
+  /** Further entries for the config group. @internal */
+  readonly commands?: ForcedMembers["commands"];
   /** The kept nodes other than this one. */
   readonly otherSurvivors: readonly number[];
   /** The nodes that must never start again. */

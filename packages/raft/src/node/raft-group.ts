@@ -371,6 +371,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     }
   }
 
+  /** The term of the last entry in this node's log. @internal */
+  get lastTerm(): number {
+    return this.#parts.core.lastTerm;
+  }
+
   /** The latest configuration in this node's log. */
   get configuration(): Configuration {
     return this.#parts.core.configuration;
@@ -443,7 +448,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     if (core.leaderId !== 0) {
       throw new RaftError({ code: "DT_RAFT_CANNOT_CAMPAIGN" });
     }
-    await witnesses().force(witness, core.term, this.#config.storeRun);
+    await witnesses().force(witness, core.term, this.#config.storeRun, this.timeMs());
     await this.#admin.takeOver();
   }
 

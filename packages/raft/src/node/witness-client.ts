@@ -69,7 +69,12 @@ export class WitnessClient {
    * Overwrites the witness record to name `self` as the leader, in the first term of a new
    * history. A degraded leader may have acknowledged entries that `self` lacks.
    */
-  async force(witness: number, term: number, self: StoreRun | undefined): Promise<void> {
+  async force(
+    witness: number,
+    term: number,
+    self: StoreRun | undefined,
+    timeMs: number,
+  ): Promise<void> {
     const store = this.#store();
     const witnessKey = this.#keyOf(witness);
     for (;;) {
@@ -82,7 +87,7 @@ export class WitnessClient {
         throw new Error(`failed to create the record of witness ${witness}`);
       }
       const { isSwapped } = await store.swap(witnessKey, state.version, {
-        term: historyTerm(Math.max(term, state.record.term), this.#deps.clock.wallMs()),
+        term: historyTerm(Math.max(term, state.record.term), timeMs),
         leader: self ?? NO_RUN,
         index: FORCED_INDEX,
       });

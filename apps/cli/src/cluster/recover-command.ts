@@ -1,0 +1,106 @@
+import {
+  applyClusterRecovery,
+  finishClusterRecovery,
+  planClusterRecovery,
+  type ClusterPlan,
+  type GroupChoice,
+} from "@dt/cluster/internal";
+import type { Command } from "commander";
+import type { CliContext } from "../cli-context.ts";
+import { usageError } from "../cli-error.ts";
+import { withCluster } from "../client/connect.ts";
+import { sentenceOf } from "../log/recovery-text.ts";
+import { formatTable } from "../output.ts";
+import { requireConfirmation } from "../prompt.ts";
+import { adminCommand, type AdminCommandOptions } from "./admin.ts";
+import { printRows } from "./groups-command.ts";
+
+interface RecoverOptions extends AdminCommandOptions {
+  readonly confirm?: string;
+}
+
+export function registerRecoverCommand(cluster: Command, context: CliContext): void {
+  adminCommand(cluster, "recover")
+    .option("--confirm <sentence>", "the sentence that the plan prints; skips the question")
+    .description(
+      "continue the cluster on the running survivors after the loss of a majority; shows what is lost first; rerun to resume",
+    )
+    .action((options: RecoverOptions) => recover(context, options));
+}
+
+async function recover(context: CliContext, options: RecoverOptions): Promise<void> {
+  const { terminal } = context;
+  const { timeout } = options;
+  const makePlan = (): Promise<ClusterPlan | null> =>
+    withCluster(context, options, true, (raft) => planClusterRecovery(raft, timeout));
+  let plan = await makePlan();
+  if (plan !== null) {
+    terminal.stderr.write(describePlan(plan));
+    const sentence = sentenceFor(plan);
+    if (options.confirm !== sentence) {
+      const problem = `nothing was changed; to apply the plan, pass --confirm "${sentence}"`;
+      await requireConfirmation(
+        terminal,
+        `dt: ${sentence}. Type recover to confirm: `,
+        "recover",
+        problem,
+      );
+      plan = await makePlan();
+      if (plan === null || sentenceFor(plan) !== sentence) {
+        throw usageError("the reachable nodes have changed; nothing was changed");
+      }
+    }
+  }
+  const status = await withCluster(context, options, false, async (raft) => {
+    if (plan !== null) {
+      await applyClusterRecovery(raft, plan, timeout, (id) =>
+        terminal.stderr.write(`restarting node ${id}\n`),
+      );
+    }
+    return finishClusterRecovery(raft, timeout);
+  });
+  if (status === null) {
+    throw usageError(
+      "a majority is reachable, so nothing was changed; replace lost nodes with dt cluster replace, and recover single groups with dt log recover",
+    );
+  }
+  await printRows(
+    context,
+    options,
+    status.groups,
+    "recovered; restore the replica counts with dt cluster add and dt cluster balance\n",
+  );
+}
+
+function sentenceFor({ gone, groups }: ClusterPlan): string {
+  return sentenceOf(
+    gone,
+    groups.flatMap(({ groupId, action }) => (action === "empty" ? groupId : [])),
+  );
+}
+
+function describePlan({ keep, gone, groups }: ClusterPlan): string {
+  const rows = groups.map((group) => [group.groupId, group.kind, describeChoice(group)]);
+  return (
+    formatTable(["group", "kind", "plan"], rows) +
+    `survivors: node ${keep.map(({ nodeId }) => nodeId).join(", ")}\n` +
+    `permanently abandoned: node ${gone.join(", ")}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED\n`
+  );
+}
+
+function describeChoice(group: GroupChoice): string {
+  switch (group.action) {
+    case "keep":
+      return "unchanged: its majority is kept";
+    case "empty":
+      return "no survivor has a replica: STARTS EMPTY";
+    case "skip":
+      return "no surviving voter runs it: stays unavailable until dt log recover";
+    case "force": {
+      const { nodeId, index, timestampMs } = group.from;
+      const written = timestampMs === 0 ? "" : `, written ${new Date(timestampMs).toISOString()}`;
+      const least = group.missing > 0 ? `; at least ${group.missing} later entries are LOST` : "";
+      return `continues on node ${nodeId} after entry ${index}${written}${least}`;
+    }
+  }
+}

@@ -1,0 +1,110 @@
+import { GroupAdmin } from "@dt/cluster";
+import { applyClusterRecovery, planClusterRecovery } from "@dt/cluster/internal";
+import { KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
+import { formatAddress, startCluster, type GroupRow } from "@dt/server";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, onTestFinished, test } from "vitest";
+import { dt as run } from "./run-dt.kit.ts";
+
+const SENTENCE = "node 1, node 3 will never start again; group 13 will start empty";
+
+test(
+  "one command promotes a region, and resumes after each interruption",
+  { timeout: 8 * TIMEOUT_MS },
+  async () => {
+    const cluster = await startCluster({
+      directory: scratchDirectory(),
+      nodeCount: 4,
+      zones: 2,
+      readyTimeoutMs: 2 * TIMEOUT_MS,
+    });
+    onTestFinished(() => cluster.close());
+    const attempt = (line: string, ...more: string[]) =>
+      run([...line.split(" "), ...more, "--timeout", `${TIMEOUT_MS}`], {
+        env: { DT_ENDPOINTS: cluster.endpoints },
+      });
+    const dt = async (line: string, ...more: string[]): Promise<string> => {
+      const { code, stdout, stderr } = await attempt(line, ...more);
+      expect(code === 0 ? "" : `${line}: ${stdout}${stderr}`).toBe("");
+      return stdout;
+    };
+    const groups = async () =>
+      JSON.parse((await attempt("cluster groups -o json")).stdout) as GroupRow[];
+    await using raft = new RaftClient({ endpoints: cluster.endpoints, timeoutMs: TIMEOUT_MS });
+    const tree = (groupId: number): KvClient => new KvClient(raft, { groupId, session: true });
+    const roles = cluster.nodes.map(
+      (node) =>
+        `--${node.zone === "a" ? "voter" : "observer"} ${node.nodeId}=${formatAddress(node)}`,
+    );
+    await dt(`cluster change ${roles.join(" ")}`);
+    await dt("cluster set-leader-zones a");
+    await dt("cluster add-group --id 10 --nodes 1,2,3");
+    await dt("cluster add-group --id 11 --nodes 1,2,3,4");
+    await dt("cluster add-group --id 12 --nodes 2,4 --replicas 2");
+    await dt("cluster add-group --id 13 --nodes 1");
+    await Promise.all([1, 10, 12, 13].map((id) => tree(id).put("key", "1")));
+    await until("the replication", async () =>
+      (await groups()).every(({ outlook }) => outlook.lag === 0),
+    );
+    expect((await attempt("cluster recover", "--confirm", SENTENCE)).stderr).toContain(
+      "a majority is reachable",
+    );
+
+    // Node 4 gets the newer logs of groups 1 and 11.
+    await cluster.node(2).kill();
+    await tree(1).put("key", "2");
+    await tree(11).put("key", "2");
+    const stored = async (id: number) =>
+      (await raft.status(cluster.node(id))).groups.find(({ groupId }) => groupId === 1)
+        ?.durableIndex;
+    await until("the observer", async () => (await stored(4)) === (await stored(1)));
+    await Promise.all([1, 3].map((id) => cluster.node(id).kill()));
+    await cluster.node(2).start();
+    const { code, stderr } = await attempt(
+      "cluster recover",
+      "--confirm",
+      "node 1 will never start again",
+    );
+    expect(code).not.toBe(0);
+    expect(stderr).toContain(`--confirm "${SENTENCE}"`);
+    expect(stderr).toMatch(
+      /^1 +config +continues on node 4 .*\n10 +tree +continues on node 2 .*\n11 +tree +continues on node 4 .*\n12 +tree +unchanged/mu,
+    );
+
+    const apply = async (onRestart: (id: number) => void): Promise<void> =>
+      applyClusterRecovery(
+        raft,
+        (await planClusterRecovery(raft, TIMEOUT_MS))!,
+        TIMEOUT_MS,
+        onRestart,
+      );
+    await expect(apply(interruptBeforeNode4)).rejects.toThrow("interrupted");
+    const restarted: number[] = [];
+    await apply((id) => restarted.push(id));
+    expect(restarted).toEqual([4]);
+    await tree(1).put("later", "1");
+    expect(await dt("cluster recover", "--confirm", SENTENCE)).toContain("recovered");
+
+    const values = await Promise.all([1, 10, 11, 12, 13].map((id) => tree(id).get("key")));
+    expect(values.map((node) => node?.kind === "value" && String(node.value))).toEqual([
+      "2",
+      "1",
+      "2",
+      "1",
+      false,
+    ]);
+    expect((await groups())[0]).toMatchObject({ voters: [2, 4], leaderZones: ["b"] });
+    const metadata = new GroupAdmin(raft);
+    expect([...(await metadata.withoutWitness(await metadata.list()))]).toEqual([]);
+    expect(await dt("audit --action recover")).toContain("abandoned nodes 1,3; emptied groups 13");
+    expect((await attempt("cluster recover")).stderr).toContain("a majority is reachable");
+  },
+);
+
+function interruptBeforeNode4(nodeId: number): void {
+  if (nodeId === 4) {
+    throw new Error("interrupted");
+  }
+}

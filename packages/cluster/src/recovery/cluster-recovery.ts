@@ -1,0 +1,105 @@
+import { KvClient } from "@dt/kv";
+import type { Member, RaftClient } from "@dt/raft";
+import { RpcError } from "@dt/rpc";
+import { pending } from "../admin/admin-errors.ts";
+import { ClusterAdmin } from "../admin/cluster-admin.ts";
+import type { ClusterStatus } from "../admin/cluster-status.ts";
+import { ServerError } from "../errors.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { retryUntil } from "../retry-until.ts";
+import type { ClusterPlan } from "./cluster-plan.ts";
+import { UNFINISHED_KEY, type RecoveryPart } from "./staged-recovery.ts";
+import { askSurvivor } from "./survivor-service.ts";
+
+/** A node verifies all of its logs before it applies its part. */
+const RESTART_MS = 600_000;
+
+/**
+ * Restarts each node that has a chosen log. The config group is last, so the cluster has no majority until every group is
+ * recovered, and an interrupted recovery can be planned again. Rejects with DT_SERVER_GROUP_PENDING or the error of a node.
+ */
+export async function applyClusterRecovery(
+  raft: RaftClient,
+  { keep, groups }: ClusterPlan,
+  timeoutMs: number,
+  onRestart: (nodeId: number) => void,
+): Promise<void> {
+  const emptied = groups.flatMap(({ groupId, action }) => (action === "empty" ? groupId : []));
+  const chosen = groups.flatMap((group) => (group.action === "force" ? group.from : []));
+  for (const [nodeId, replicas] of [...Map.groupBy(chosen, (each) => each.nodeId)].toReversed()) {
+    onRestart(nodeId);
+    const node = keep.find((member) => member.nodeId === nodeId) as Member;
+    const part = { keep: [...keep], groups: replicas.map(({ groupId }) => groupId), emptied };
+    await applyPart(raft, node, part, timeoutMs);
+  }
+}
+
+async function applyPart(
+  raft: RaftClient,
+  node: Member,
+  part: RecoveryPart,
+  timeoutMs: number,
+): Promise<void> {
+  const before = await askSurvivor(raft, node, timeoutMs, part);
+  const { runId, problem } = await retryUntil(() => askSurvivor(raft, node, timeoutMs), {
+    timeoutMs: Math.max(timeoutMs, RESTART_MS),
+    isDone: (now) => now.runId !== before.runId,
+    isRetryable: (error) => error instanceof RpcError,
+  });
+  if (runId === before.runId || problem !== "") {
+    const reason = `node ${node.nodeId} ${problem === "" ? "has not restarted" : `needs dt log recover: ${problem}`}`;
+    const groups = part.groups.map((groupId) => ({ groupId, reason }));
+    throw new ServerError({ code: "DT_SERVER_GROUP_PENDING", groups });
+  }
+}
+
+/**
+ * Runs the steps that need a quorum, and waits until every group has a leader. Resolves with null if no recovery is unfinished.
+ * After DT_SERVER_GROUP_PENDING, call it again.
+ */
+export async function finishClusterRecovery(
+  raft: RaftClient,
+  timeoutMs: number,
+): Promise<ClusterStatus | null> {
+  const metadata = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
+  if ((await metadata.get(UNFINISHED_KEY)) === null) {
+    return null;
+  }
+  const admin = new ClusterAdmin(raft, { timeoutMs });
+  const status = await admin.until((now) => leaderless(now).length === 0);
+  await dropLostZones(admin, status);
+  const pairs = status.groups.filter(
+    ({ hasWitness, state, leaderId }) => hasWitness && state === "wanted" && leaderId !== 0,
+  );
+  await Promise.all(pairs.map(({ groupId }) => admin.groups.renewWitness(groupId)));
+  if (leaderless(status).length > 0) {
+    throw pending(status, leaderless(status));
+  }
+  await metadata.delete(UNFINISHED_KEY);
+  return admin.look();
+}
+
+function leaderless({ groups }: ClusterStatus): number[] {
+  return groups.flatMap(({ groupId, state, leaderId }) =>
+    state === "wanted" && leaderId === 0 ? groupId : [],
+  );
+}
+
+/** Otherwise the first new node in a lost zone would get all leaders. */
+async function dropLostZones({ groups }: ClusterAdmin, { nodes }: ClusterStatus): Promise<void> {
+  const zones = [...new Set(nodes.flatMap(({ zone }) => zone || []))];
+  const isKept = (zone: string): boolean => zones.includes(zone);
+  const { leaderZones } = await groups.topology();
+  if (!leaderZones.every(isKept)) {
+    await groups.storeLeaderZones(leaderZones.some(isKept) ? leaderZones.filter(isKept) : zones);
+  }
+  for (const { groupId, entry } of await groups.list()) {
+    if (
+      !(entry instanceof ServerError) &&
+      entry.state === "wanted" &&
+      entry.leaderZones?.every(isKept) === false
+    ) {
+      await groups.change(groupId, { leaderZones: entry.leaderZones.filter(isKept) });
+    }
+  }
+}

@@ -1,0 +1,110 @@
+// A running node cannot rewrite its logs. It stores its part of a cluster recovery, restarts, and applies that part before it
+// opens any group.
+import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { errorCodeOf, messageOf, unlessMissing } from "@dt/codec/internal";
+import type { Member } from "@dt/raft";
+import { nodeFileSystem } from "@dt/raft-log-file";
+import * as z from "zod";
+import { auditKey, type AuditRecord } from "../audit/audit-record.ts";
+import { argumentError } from "../errors.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { applyRecovery } from "./apply-recovery.ts";
+import type { OfflineOptions } from "./offline-kinds.ts";
+import { putMetadata } from "./recovered-groups.ts";
+import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
+
+const NAME = "staged-recovery.json";
+
+/** This key of the cluster metadata exists from the recovery of the config group until the last step of the cluster recovery. */
+export const UNFINISHED_KEY = "unfinished-recovery";
+
+const id = z.int().min(1).max(0xffff_ffff);
+const PART = z.object({
+  keep: z.array(z.object({ nodeId: id, host: z.string(), port: z.int() })),
+  /** The groups that continue from this node's log. */
+  groups: z.array(id).min(1),
+  /** The groups that start empty on this node, if it recovers the config group. */
+  emptied: z.array(id),
+});
+
+/** One node's part of a cluster recovery. */
+export type RecoveryPart = z.output<typeof PART>;
+
+interface Staged extends RecoveryPart {
+  /** Null without an audit trail. */
+  readonly caller: Pick<AuditRecord, "user" | "address"> | null;
+}
+
+/** Returns null for an invalid part. */
+export function parsePart(value: unknown): RecoveryPart | null {
+  return PART.safeParse(value).data ?? null;
+}
+
+export async function stageRecovery(dataDir: string, staged: Staged): Promise<void> {
+  const file = join(dataDir, NAME);
+  await writeFile(`${file}.tmp`, JSON.stringify(staged), { flush: true });
+  await rename(`${file}.tmp`, file);
+  await nodeFileSystem.syncDirectory(dataDir);
+}
+
+/**
+ * Applies the staged part, if there is one. A part that cannot be planned is dropped, and the result says why. After a rejection,
+ * the part stays staged and the node must not start.
+ */
+export async function applyStaged(
+  dataDir: string,
+  start: readonly Member[],
+  options: OfflineOptions,
+): Promise<string> {
+  const file = join(dataDir, NAME);
+  const text = await unlessMissing(() => readFile(file, "utf8"));
+  if (text === null) {
+    return "";
+  }
+  const plan = await planPart(dataDir, JSON.parse(text) as Staged, { ...options, start }).catch(
+    (error: unknown) =>
+      // The part belongs to the process that has the directory.
+      errorCodeOf(error) === "DT_LOG_IN_USE" ? Promise.reject(error) : messageOf(error),
+  );
+  if (typeof plan !== "string") {
+    await applyRecovery(plan);
+  }
+  await rm(file);
+  await nodeFileSystem.syncDirectory(dataDir);
+  return typeof plan === "string" ? plan : "";
+}
+
+async function planPart(
+  dataDir: string,
+  { keep, groups, emptied, caller }: Staged,
+  options: OfflineOptions & { readonly start: readonly Member[] },
+): Promise<RecoveryPlan> {
+  if (!groups.includes(CONFIG_GROUP_ID)) {
+    return checked(await planRecovery(dataDir, { ...options, keep, groups }), groups);
+  }
+  const whole = checked(await planRecovery(dataDir, { ...options, keep }), groups);
+  const except = whole.groups
+    .filter(
+      ({ groupId, action }) => !(action.kind === "restart" ? emptied : groups).includes(groupId),
+    )
+    .map(({ groupId }) => groupId);
+  const plan =
+    except.length === 0 ? whole : await planRecovery(dataDir, { ...options, keep, except });
+  const timeMs = Date.now();
+  const detail = `kept nodes ${keep.map(({ nodeId }) => nodeId).join()}; abandoned nodes ${plan.gone.join()}${emptied.length === 0 ? "" : `; emptied groups ${emptied.join()}`}`;
+  const record = { timeMs, ...caller, action: "recover", target: "", detail, outcome: "ok" };
+  const audit = caller === null ? [] : [putMetadata(auditKey(timeMs), JSON.stringify(record))];
+  return { ...plan, commands: [putMetadata(UNFINISHED_KEY, ""), ...audit] };
+}
+
+/** A running node does not know of corruption in old entries, so nobody has confirmed their loss. */
+function checked(plan: RecoveryPlan, chosen: readonly number[]): RecoveryPlan {
+  for (const { groupId, action, problem } of plan.groups) {
+    const isCorrupt = action.kind === "force" && action.foundIndex !== null;
+    if (chosen.includes(groupId) && (isCorrupt || problem !== null)) {
+      throw argumentError(`group ${groupId}: ${problem ?? "its log is corrupt"}`);
+    }
+  }
+  return plan;
+}
