@@ -8,6 +8,7 @@ import { useTask } from "../hooks/use-task.ts";
 import { firstProblem, Notice } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
 import type { Editor } from "./editor.ts";
+import { loadEditor } from "./load-editor.ts";
 import { urlOf, type PartProps } from "./releases.ts";
 
 const DOWNLOADS = ["yaml", "json", "toml", "properties", "env"];
@@ -31,7 +32,7 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
   shownSeen.current = shown?.seen ?? seen;
   const load = (): void =>
     loading.run(async () => {
-      const loaded = await import("./editor.ts").catch(() => {
+      const loaded = await loadEditor().catch(() => {
         throw new ApiError(
           0,
           OFFLINE,

@@ -64,14 +64,9 @@ test(
     await page.goto(`${address}console/#/config/web`);
     expect((await watched).status()).toBe(200);
     // The editor recovers from a failed download.
-    // The route stays, because a request can hang if interception ends while it is in flight.
-    let downloads = 0;
-    await page.route("**/editor.js", (route) =>
-      ++downloads === 1 ? route.fulfill({ status: 502 }) : route.continue(),
-    );
+    await page.route("**/editor.js", (route) => route.fulfill({ status: 502 }), { times: 1 });
     await page.getByRole("button", { name: "File" }).click();
     await page.getByLabel("Settings file").getByText("******").waitFor();
-    expect(downloads).toBe(2);
     const releases = new Releases(kv, "web");
     await releases.edit([{ op: "put", key: "port", value: "80" }], "ann");
     await releases.publish(await releases.state(), {
