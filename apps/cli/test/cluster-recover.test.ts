@@ -1,3 +1,5 @@
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { GroupAdmin } from "@dt/cluster";
 import { applyClusterRecovery, planClusterRecovery } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
@@ -102,6 +104,21 @@ test(
     expect((await attempt("cluster recover")).stderr).toContain("a majority is reachable");
   },
 );
+
+test("a node drops a recovery that an earlier process has only staged", async () => {
+  const cluster = await startCluster({ directory: scratchDirectory(), readyTimeoutMs: TIMEOUT_MS });
+  onTestFinished(() => cluster.close());
+  const node = cluster.node(3);
+  await node.stop(TIMEOUT_MS);
+  const keep = [{ nodeId: 3, host: node.host, port: node.port }];
+  const file = join(node.dataDir, "staged-recovery.json");
+  writeFileSync(file, JSON.stringify({ keep, groups: [1], emptied: [], caller: null }));
+  await node.start();
+  await using raft = new RaftClient({ endpoints: cluster.endpoints, timeoutMs: TIMEOUT_MS });
+  const group = await until(async () => (await raft.status(node)).groups[0]);
+  expect(group.configuration?.voters).toEqual([1, 2, 3]);
+  expect(existsSync(file)).toBe(false);
+});
 
 function interruptBeforeNode4(nodeId: number): void {
   if (nodeId === 4) {

@@ -1,5 +1,7 @@
 // A running node cannot rewrite its logs. It stores its part of a cluster recovery, restarts, and applies that part before it
 // opens any group.
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { errorCodeOf, messageOf, unlessMissing } from "@dt/codec/internal";
@@ -15,6 +17,10 @@ import { putMetadata } from "./recovered-groups.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
 
 const NAME = "staged-recovery.json";
+/** The file has this name once the logs may have changed. From then on, every start must finish the part. */
+const STARTED_NAME = "started-recovery.json";
+/** Identifies this process in the parts that it stages. */
+const PROCESS = randomUUID();
 
 /** This key of the cluster metadata exists from the recovery of the config group until the last step of the cluster recovery. */
 export const UNFINISHED_KEY = "unfinished-recovery";
@@ -43,7 +49,7 @@ export function parsePart(value: unknown): RecoveryPart | null {
 
 export async function stageRecovery(dataDir: string, staged: Staged): Promise<void> {
   const file = join(dataDir, NAME);
-  await writeFile(`${file}.tmp`, JSON.stringify(staged), { flush: true });
+  await writeFile(`${file}.tmp`, JSON.stringify({ ...staged, process: PROCESS }), { flush: true });
   await rename(`${file}.tmp`, file);
   await nodeFileSystem.syncDirectory(dataDir);
 }
@@ -57,20 +63,28 @@ export async function applyStaged(
   start: readonly Member[],
   options: OfflineOptions,
 ): Promise<string> {
-  const file = join(dataDir, NAME);
+  const started = join(dataDir, STARTED_NAME);
+  const file = existsSync(started) ? started : join(dataDir, NAME);
   const text = await unlessMissing(() => readFile(file, "utf8"));
   if (text === null) {
     return "";
   }
-  const plan = await planPart(dataDir, JSON.parse(text) as Staged, { ...options, start }).catch(
-    (error: unknown) =>
-      // The part belongs to the process that has the directory.
-      errorCodeOf(error) === "DT_LOG_IN_USE" ? Promise.reject(error) : messageOf(error),
+  const staged = JSON.parse(text) as Staged & { readonly process: string };
+  if (file !== started && staged.process !== PROCESS) {
+    // The majority may have returned and acknowledged writes since the confirmation.
+    await rm(file);
+    return "the node was interrupted before it changed anything; run dt cluster recover again if the majority is still lost";
+  }
+  const plan = await planPart(dataDir, staged, { ...options, start }).catch((error: unknown) =>
+    // The part belongs to the process that has the directory.
+    errorCodeOf(error) === "DT_LOG_IN_USE" ? Promise.reject(error) : messageOf(error),
   );
   if (typeof plan !== "string") {
+    await rename(file, started);
+    await nodeFileSystem.syncDirectory(dataDir);
     await applyRecovery(plan);
   }
-  await rm(file);
+  await rm(typeof plan === "string" ? file : started);
   await nodeFileSystem.syncDirectory(dataDir);
   return typeof plan === "string" ? plan : "";
 }
