@@ -66,9 +66,15 @@ const commands = {
   ],
   test: tests("unit", "integration"),
   "test:unit": (args) => [step("tests", "vitest", "run", "--project=unit", ...args)],
-  // Arguments select files of any tier.
+  // A path as the first argument selects files of any tier.
   "test:watch": (args) => [
-    step("tests", "vitest", "watch", ...(args.length === 0 ? ["--project=unit"] : args)),
+    step(
+      "tests",
+      "vitest",
+      "watch",
+      ...(/^[^-]/.test(args[0] ?? "") ? [] : ["--project=unit"]),
+      ...args,
+    ),
   ],
   "test:e2e": tests("e2e"),
   "test:interop": tests("interop"),

@@ -1,19 +1,22 @@
-// The root's `prepare` script, for installs from git with npm. It builds a temporary copy, as
-// `npm start` does, and copies the output to the paths that the root manifest exports.
-// pnpm installs the workspaces of a git dependency as it does in a checkout, and then runs `prepack`.
+// The root's `prepare` script. After `pnpm install` it builds in place, and for an install from git pnpm then runs `prepack`.
+// npm installs no tools, so the script builds a temporary copy and copies the output to the paths that the root manifest exports.
 import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { join, sep } from "node:path";
 import { useRelativeImports } from "./relative-imports.mjs";
 import { isInstalled, products, root } from "./workspaces.mjs";
 
-// `npx dt` also runs this script in a checkout, possibly during a build.
+// Detect a checkout by the variable and marker file of boot.mjs. `npx dt` also runs this script,
+// possibly during a build.
 const { DT_BOOT, npm_command: command, npm_config_local_prefix: project } = process.env;
 const isCheckout =
   DT_BOOT !== undefined ||
-  isInstalled ||
+  existsSync(join(root, "node_modules", ".boot-stamp")) ||
   (command === "exec" && project !== undefined && realpathSync(project) === realpathSync(root));
-if (!isCheckout && !existsSync(join(root, "packages", "rpc", "dist"))) {
+const needsBuild = !isCheckout && !existsSync(join(root, "packages", "rpc", "dist"));
+if (needsBuild && isInstalled) {
+  run(root, "scripts/build.mjs");
+} else if (needsBuild) {
   // Avoid TMPDIR: pnpm sets it to a directory under node_modules, where the compiler ignores sources.
   const scratch = mkdtempSync(join(root, "..", "dt-prepare-"));
   try {
@@ -36,10 +39,11 @@ function build(scratch) {
   const isSource = (name) => name !== "node_modules" && name !== ".git";
   const filter = (path) => isSource(path.split(sep).at(-1));
   cpSync(root, scratch, { recursive: true, filter });
-  const { status } = spawnSync(process.execPath, ["scripts/boot.mjs", "build"], {
-    cwd: scratch,
-    stdio: "inherit",
-  });
+  run(scratch, "scripts/boot.mjs", "build");
+}
+
+function run(cwd, ...args) {
+  const { status } = spawnSync(process.execPath, args, { cwd, stdio: "inherit" });
   if (status !== 0) {
     throw new Error(`the build of dt exited with status ${status}`);
   }

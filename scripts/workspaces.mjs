@@ -13,8 +13,11 @@ export const products = ["packages", "apps"].flatMap((group) =>
 
 export const workspaces = [...products, "test-kit", "tools"];
 
-/** Whether pnpm has installed the workspaces. npm installs only the dependencies of the root manifest. */
-export const isInstalled = existsSync(join(root, "test-kit", "node_modules"));
+/** Whether pnpm has installed the tools and all workspaces. npm installs only the dependencies of the root manifest. */
+export const isInstalled = [
+  "node_modules/turbo",
+  ...workspaces.map((each) => `${each}/node_modules`),
+].every((path) => existsSync(join(root, path)));
 
 /** The environment that runs the pinned tools. */
 export const toolEnv = {

@@ -118,7 +118,7 @@ export default class TallyReporter {
     this.#skipped.forEach((test) => process.stdout.write(`skipped: ${test}\n`));
     this.#failures.forEach((failure) => process.stdout.write(`failed: ${failure}\n`));
     const sum = (key) => [...this.#workspaces.values()].reduce((all, each) => all + each[key], 0);
-    // A run also fails if its build does, or if it finds no test.
+    // A run also fails if its build does, or if it finds no test file.
     const failed = Math.max(sum("failed") + this.#errors, process.exitCode ? 1 : 0);
     const line = `${sum("passed")} passed, ${failed} failed\n`;
     const file = process.env.DT_TALLY_FILE;

@@ -6,6 +6,7 @@ import {
   readdirSync,
   readFileSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -30,7 +31,10 @@ interface TurboTask {
 
 const env = { ...process.env, DT_TALLY_FILE: undefined, TURBO_HASH: undefined, NO_COLOR: "1" };
 const checkout = join(scratchDirectory(afterAll), "checkout");
-beforeAll(() => copyCheckout(checkout));
+beforeAll(() => {
+  copyCheckout(checkout);
+  execFileSync(process.execPath, ["scripts/build.mjs"], { cwd: checkout });
+});
 
 test("the checkout's dt serves the console, etcd and Kafka", async () => {
   await expectServerWithAllPorts(join(root, "apps/cli/bin/dt.mjs"));
@@ -116,6 +120,8 @@ describe("after an edit of the source", () => {
     "a system test %s",
     (_, line, message) => {
       edit("tools/src/layers/check-layers.ts", line);
+      // The compiler alone would take this file for unchanged.
+      utimesSync(join(checkout, "tools/src/layers/check-layers.ts"), 1, line.length);
       const args = [VITEST, "run", "tools/test/layers/cycles.test.ts"];
       const run = spawnSync(process.execPath, args, { cwd: checkout, env, encoding: "utf8" });
       expect(run.stdout + run.stderr).toContain(message);

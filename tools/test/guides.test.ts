@@ -22,7 +22,7 @@ for (const page of globSync("docs/guides/*.md", { cwd: root })) {
 
 test("the README's examples work", async () => {
   const [first, ...examples] = stepsOf(readGuide("README.md"));
-  // The first block has the commands of a clone. checkout.test.ts runs `npm start`, which starts this cluster.
+  // The first block has the commands of a clone. Its `npm start` starts this cluster.
   expect(first).toMatchObject({ text: expect.stringMatching(/^npm start /u) as unknown });
   const start = { text: "npx dt dev --nodes 3", expected: ["The cluster serves"] };
   await follow([{ line: 0, kind: "background", ...start }, ...examples]);
