@@ -63,6 +63,12 @@ test(
         ?.durableIndex;
     await until("the observer", async () => (await stored(4)) === (await stored(1)));
     await Promise.all([1, 3].map((id) => cluster.node(id).kill()));
+    // As the leader of group 11, node 4 would bring node 2 up to date.
+    await until("node 4 to step down", async () =>
+      (await raft.status(cluster.node(4))).groups.some(
+        ({ groupId, leaderId }) => groupId === 11 && leaderId !== 4,
+      ),
+    );
     await cluster.node(2).start();
     const { code, stderr } = await attempt(
       "cluster recover",
