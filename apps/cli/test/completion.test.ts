@@ -24,7 +24,7 @@ function scriptOf(shell: string): string {
 
 const LINES: readonly (readonly [line: string, replies: readonly string[]])[] = [
   ["dt kv ge", ["get"]],
-  ["dt cluster re", ["remove", "remove-group", "renew-witnesses", "replace"]],
+  ["dt cluster re", ["recover", "remove", "remove-group", "renew-witnesses", "replace"]],
   ["dt kv export --fo", ["--format"]],
   ["dt kv export --format ", ["json", "yaml"]],
   ["dt kv put kv --exa", ["--exactly-once"]],

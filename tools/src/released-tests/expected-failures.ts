@@ -3,6 +3,13 @@ import type { ExpectedFailure } from "./compare.ts";
 const REWORDED = "it matches the wording of a text that 2cc2ba62 changed";
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
+  {
+    releases: ["2cc2ba62", "b04252e8", "cddabb38"],
+    file: "apps/cli/test/completion.test.ts",
+    tests: ['completes "dt cluster re"'],
+    kind: "internals",
+    reason: "it allows no further command",
+  },
   ...["golden", "sqlite"].map((name) => ({
     releases: ["b04252e8"],
     file: `packages/service/test/${name}.test.ts`,
