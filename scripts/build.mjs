@@ -4,6 +4,7 @@
 import { execFile } from "node:child_process";
 import { hash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { constants } from "node:os";
 import { join } from "node:path";
 import { root, toolEnv, workspaceOf, workspaces } from "./workspaces.mjs";
 
@@ -37,11 +38,14 @@ if (lastState !== stateOf(files)) {
       writeFileSync(stampFile, `${startMs} ${stateOf(listFiles())}`);
     } else {
       process.stderr.write(`${stdout}${error?.message ?? "the build was interrupted"}\n`);
-      process.exitCode = 1;
+      process.exitCode ??= 1;
     }
   });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
-    process.on(signal, () => turbo.kill());
+    process.on(signal, () => {
+      process.exitCode = 128 + constants.signals[signal];
+      turbo.kill();
+    });
   }
 }
 
