@@ -4,10 +4,12 @@ import { Readable } from "node:stream";
 import {
   applyRecovery,
   ClusterAdmin,
+  mayUse,
   planRecovery,
   restoreBackup,
   saveBackup,
   startNode,
+  type ClusterSecurity,
 } from "@dt/cluster";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
@@ -51,12 +53,13 @@ async function start() {
       rmSync(file, { force: true });
       await saveBackup(file, { endpoints: members, messages, queue: offlineQueue });
     },
-    restore: async () => {
+    restore: async (security?: ClusterSecurity) => {
       await node.close();
       restores++;
       await restoreBackup(file, { ...identity(), queue: offlineQueue });
-      node = await startNode({ ...identity(), setup: addBroker });
+      node = await startNode({ ...identity(), setup: addBroker, security });
     },
+    published: () => node.services.topics.histories().get(groupId),
     /** The messages are one batch, so a consumer sees all or none of them. */
     send: async (prefix: string, count: number) => {
       const texts = Array.from({ length: count }, (_, at) => `${prefix} ${at}`);
@@ -141,6 +144,26 @@ test("a running group skips nothing and its successor repeats nothing, with or w
   const next = follow(mq.group("g", "t", QUIET));
   const last = await send("last", 1);
   await expect.poll(() => next.texts).toEqual(last);
+});
+
+test("a node that is no administrator tells the consumer groups about a new history", async () => {
+  const { save, restore, send, published } = await start();
+  await send("kept", 2);
+  await save();
+  await restore({
+    serverOptions: {
+      authorize: (identity, command) => {
+        const members = new Set([`${identity.kind}:${identity.name}`]);
+        return mayUse(identity, command, { members, admins: new Set() });
+      },
+    },
+    clientOptions: {},
+    isMember: undefined,
+    hasAllPermissions: () => true,
+    isAdmin: () => false,
+    namesAdmins: true,
+  });
+  await expect.poll(published).toMatchObject([{ offset: 2 }]);
 });
 
 test("a commit from before a restore does not make the next member skip", async () => {

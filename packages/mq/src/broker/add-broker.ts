@@ -6,7 +6,7 @@ import { addTopicCommands } from "../server/topic-commands.ts";
 import { COORDINATOR_OPTIONS } from "../topic/coordinators.ts";
 import { auditCoordinator, auditPartition, auditSchedules } from "./audited-commands.ts";
 import { LocalTopics } from "./local-topics.ts";
-import { publishHistories } from "./published-histories.ts";
+import { addHistoriesCommand, publishHistories } from "./published-histories.ts";
 import { addSchedules } from "./schedules/schedule-commands.ts";
 import { SpaceReserve } from "./space-reserve.ts";
 import { groupGuard, guardTopic, requireCurrentAcl } from "./topic-acl.ts";
@@ -39,6 +39,7 @@ export function addBroker(node: OpenNode): Broker {
   guardTopic(partitions.handlers, guard, topics);
   requireCurrentAcl(partitions.handlers, guard);
   addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
+  addHistoriesCommand(node, topics);
   addSchedules(node, topics);
   auditSchedules(node);
   const coordinator: GroupKind = (): GroupParts => {

@@ -1,11 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { ByteWriter } from "@dt/codec";
+import { encodeNothing, ignore } from "@dt/codec/internal";
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
-import { KvClient, valuesIn, type KvStateMachine } from "@dt/kv";
+import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn, type KvStateMachine } from "@dt/kv";
 import { changedValuesIn } from "@dt/kv/internal";
 import * as z from "zod";
+import { findHistories } from "../client/consumer/find-offset.ts";
+import { MqCommand } from "../command/numbers.ts";
 import { historyTermOf, type Histories } from "../history.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
-import type { TopicSource } from "../server/topic-commands.ts";
+import { rejectRequest } from "../rejection.ts";
+import { fail } from "../server/work/queue-dispatcher.ts";
 
 /** The parent key in the cluster metadata: `mq/histories/<group id>`. */
 const HISTORIES = "mq/histories";
@@ -13,6 +18,12 @@ const ENTRY = z.array(
   z.object({ term: z.int().min(1), offset: z.int().min(0), timestampMs: z.int().min(0) }),
 );
 const RETRY_MS = 1000;
+
+interface Topics {
+  /** Empty for a group that is not a partition. */
+  nameOf(groupId: number): string;
+  histories(): ReadonlyMap<number, Histories>;
+}
 
 /** The partitions' histories in this node's replica of the cluster metadata. Coordinators and the Kafka port read them there. */
 export class PublishedHistories {
@@ -45,10 +56,45 @@ function decode(bytes: Buffer): Histories {
   }
 }
 
-/** Copies a partition's histories to the cluster metadata, unless they are there. Retries while `isLeading`, and never rejects. */
+/**
+ * Makes the leader of the config group store a partition's histories on request, because a node need not have the permission to
+ * write the cluster metadata. The leader gets them from the partition, so it does not have to trust the caller.
+ */
+export function addHistoriesCommand(node: OpenNode, topics: Topics): void {
+  const store = async (groupId: number): Promise<void> => {
+    const histories = await findHistories(node.client.raft, groupId);
+    if (historyTermOf(histories) > historyTermOf(topics.histories().get(groupId) ?? [])) {
+      const out = new ByteWriter();
+      encodePut(out, { key: `${HISTORIES}/${groupId}`, value: JSON.stringify(histories) });
+      await new Promise((succeed, reject) => {
+        const waiter = { succeed, fail: reject };
+        node.configGroup.propose(DIRECTORY_KINDS + EntryKind.put, out.buf, 0, out.pos, waiter);
+      });
+    }
+  };
+  node.raft.commands(CONFIG_GROUP_ID).on(MqCommand.histories, (request, body, start, end) => {
+    const groupId = end - start === 4 ? body.readUInt32BE(start) : 0;
+    node.configGroup.read({
+      ready: () =>
+        topics.nameOf(groupId) === ""
+          ? rejectRequest(request, "DT_MQ_REQUEST_MALFORMED")
+          : void store(groupId).then(
+              () => request.reply(encodeNothing, null),
+              (error: unknown) => fail(request, error),
+            ),
+      fail: (error) => fail(request, error),
+    });
+  });
+}
+
+function encodeGroupId(out: ByteWriter, groupId: number): void {
+  out.u32(groupId);
+}
+
+/** Has a partition's histories copied to the cluster metadata, unless they are there. Retries while `isLeading`, and never rejects. */
 export async function publishHistories(
   node: Pick<OpenNode, "client" | "loggerFor">,
-  topics: Required<Pick<TopicSource, "histories">>,
+  topics: Topics,
   groupId: number,
   state: PartitionState,
   isLeading: () => boolean,
@@ -61,8 +107,14 @@ export async function publishHistories(
       return;
     }
     try {
-      const tree = new KvClient(node.client.raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
-      await tree.put(`${HISTORIES}/${groupId}`, JSON.stringify(state.histories));
+      await node.client.raft.call(
+        MqCommand.histories,
+        CONFIG_GROUP_ID,
+        encodeGroupId,
+        groupId,
+        ignore,
+        { idempotent: true },
+      );
       return;
     } catch (err) {
       if (tries === 0 && isLeading()) {
