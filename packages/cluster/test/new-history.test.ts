@@ -144,6 +144,37 @@ test("a recovered copy at another address has no effect on the original cluster"
   expect([...site.failures]).toEqual([]);
 });
 
+test("a drill on copies of several nodes does not displace the originals", async () => {
+  const site = await Site.start(3);
+  // Afterwards, the log has the addresses.
+  await site.tree().put("kept", "1");
+  await site.replicated(1);
+  await site.stop();
+  await site.recover([1, 2, 3]);
+  await site.start(1, 2, 3);
+  await site.replicated(1);
+  await site.stop();
+  const drill = new Site(await newMembers(3));
+  for (const id of [2, 3]) {
+    cpSync(site.dataDir(id), drill.dataDir(id), { recursive: true });
+    await adoptCopy(drill.dataDir(id));
+  }
+  await site.start(1, 2, 3);
+  await until(() => [1, 3].every((id) => site.node(id).raft.transport.connectedPeer(2)));
+  await drill.recover([3, 2]);
+  await drill.start(2);
+  await until(
+    "the originals to reject the copy",
+    () => drill.node(2).raft.transport.rejections().length === 2,
+  );
+  await drill.start(3);
+  await drill.tree().put("drill", "1");
+  await site.stop();
+  await site.start(1, 2);
+  expect(await site.tree().get("drill")).toBeNull();
+  expect([...site.failures]).toEqual([]);
+});
+
 test("the abandoned majority of one group stops leading it, and its nodes keep running", async () => {
   const site = await Site.start(3);
   await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });

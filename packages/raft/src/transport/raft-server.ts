@@ -183,7 +183,9 @@ export class RaftServer {
       },
       {
         onHandshake: (peer) =>
-          rejectPeer(self, peer) ?? this.transport.rejectLevel(peer) ?? this.#rejectClient(peer),
+          rejectPeer(self, peer, this.transport.connectedPeer(peer.nodeId)) ??
+          this.transport.rejectLevel(peer) ??
+          this.#rejectClient(peer),
         capabilities: () => fence.capabilities(),
         isThrottled: (peer) => peer.role !== MEMBER_ROLE,
         tunnelTarget: (address) => this.#memberAt(address),

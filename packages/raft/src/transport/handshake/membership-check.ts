@@ -4,7 +4,7 @@ import type { NodeId } from "../../core/message.ts";
 import { checker } from "../../errors.ts";
 import type { Member } from "../../node/group-config.ts";
 import { type OwnHistory, rejectHistory } from "./history-check.ts";
-import { rejectStart } from "./start-check.ts";
+import { rejectCopy, rejectStart } from "./start-check.ts";
 import { rejectStore } from "./store-check.ts";
 import type { HistoryFence } from "./history-fence.ts";
 
@@ -58,8 +58,13 @@ export function memberProblems(nodeId: NodeId, members: readonly Member[]): stri
 /**
  * Checks an incoming connection. A client is accepted unless it names another cluster. A member must belong to
  * this cluster and must not be this process. Each group checks its own membership against its log.
+ * `connected` is the node with the same id that this node has a connection to.
  */
-export function rejectPeer(own: OwnIdentity, peer: PeerInfo): Rejection | null {
+export function rejectPeer(
+  own: OwnIdentity,
+  peer: PeerInfo,
+  connected?: PeerInfo,
+): Rejection | null {
   if (peer.clusterId !== "" && peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
@@ -85,7 +90,12 @@ export function rejectPeer(own: OwnIdentity, peer: PeerInfo): Rejection | null {
     );
   }
   // The start of a recovered copy must not be recorded as a start of the original.
-  return rejectHistory(own, peer) ?? own.fence?.reject(peer) ?? rejectData(own, peer);
+  return (
+    rejectHistory(own, peer) ??
+    own.fence?.reject(peer) ??
+    rejectCopy(connected, peer) ??
+    rejectData(own, peer)
+  );
 }
 
 /** Checks an outgoing connection. The peer must be the member expected at that address. */

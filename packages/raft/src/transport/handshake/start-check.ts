@@ -34,6 +34,20 @@ export function rejectStart(stores: StoreRegistry | undefined, peer: PeerInfo): 
   return { status: Status.denied, code: "DT_RAFT_WRONG_STORE", message };
 }
 
+/**
+ * Rejects an adopted copy of a member's data directory while the original is connected. If this node recorded the start of the
+ * copy, it would reject the original from then on. A restart of the original announces the id of its previous start.
+ */
+export function rejectCopy(connected: PeerInfo | undefined, peer: PeerInfo): Rejection | null {
+  const original = connected === undefined ? null : announcedStart(connected);
+  const start = announcedStart(peer);
+  if (original === null || start === null || start.number - original.number < start.ids.length) {
+    return null;
+  }
+  const message = `node ${peer.nodeId} is using a copy of its data directory, and the original is still running`;
+  return { status: Status.notReady, code: "DT_RAFT_WRONG_STORE", message };
+}
+
 /** Whether the announced starts continue from the known one. A directory keeps only the ids of recent starts. */
 function goesOn(known: StoreStart, { number, ids }: StoreStart): boolean {
   const between = number - known.number;

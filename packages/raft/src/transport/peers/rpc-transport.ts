@@ -251,6 +251,11 @@ export class RpcTransport implements RaftTransport {
     return this.#links.rejections();
   }
 
+  /** The other side of this node's connection to a member, if it has one. @internal */
+  connectedPeer(nodeId: NodeId): PeerInfo | undefined {
+    return this.#links.to(nodeId)?.client.connection?.peer;
+  }
+
   /** The earlier name of `rejections`. */
   refusals(): MemberRejection[] {
     return this.rejections();
