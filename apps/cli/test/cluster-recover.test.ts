@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { GroupAdmin } from "@dt/cluster";
 import { applyClusterRecovery, planClusterRecovery } from "@dt/cluster/internal";
@@ -110,6 +110,33 @@ test(
     expect((await attempt("cluster recover")).stderr).toContain("a majority is reachable");
   },
 );
+
+test("a plan names the logs that it cannot compare, also after a crash of the survivors", async () => {
+  const cluster = await startCluster({
+    directory: scratchDirectory(),
+    nodeCount: 4,
+    readyTimeoutMs: TIMEOUT_MS,
+  });
+  onTestFinished(() => cluster.close());
+  const dt = (line: string) =>
+    run([...line.split(" "), "--timeout", `${TIMEOUT_MS}`], {
+      env: { DT_ENDPOINTS: cluster.endpoints },
+    });
+  await dt("cluster add-group --id 10 --nodes 1,2,3,4");
+  await using raft = new RaftClient({ endpoints: cluster.endpoints, timeoutMs: TIMEOUT_MS });
+  await until(async () =>
+    (await raft.status(cluster.node(4))).groups.some(
+      ({ groupId, durableIndex }) => groupId === 10 && durableIndex > 0,
+    ),
+  );
+  // After a crash, a node may not know that the group's entry is committed.
+  await Promise.all(cluster.nodes.map((node) => node.kill("SIGKILL")));
+  rmSync(join(cluster.node(4).dataDir, "10", "status"));
+  await Promise.all([3, 4].map((id) => cluster.node(id).start()));
+  const { stderr } = await dt("cluster recover");
+  expect(stderr).toMatch(/^10 +tree +continues on node 3 .*node 4 has not opened its log/mu);
+  expect(stderr).toContain('; group 10 will ignore its log on node 4"');
+});
 
 test("a node drops a recovery that an earlier process has only staged", async () => {
   const cluster = await startCluster({ directory: scratchDirectory(), readyTimeoutMs: TIMEOUT_MS });

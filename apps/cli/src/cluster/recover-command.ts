@@ -61,7 +61,7 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<vo
   });
   if (status === null) {
     throw usageError(
-      "a majority is reachable, so nothing was changed; replace lost nodes with dt cluster replace, and recover single groups with dt log recover",
+      "a majority is reachable, so this run changed nothing; replace lost nodes with dt cluster replace, and recover single groups with dt log recover",
     );
   }
   await printRows(
@@ -73,18 +73,27 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<vo
 }
 
 function sentenceFor({ gone, groups }: ClusterPlan): string {
-  return sentenceOf(
+  const start = sentenceOf(
     gone,
     groups.flatMap(({ groupId, action }) => (action === "empty" ? groupId : [])),
   );
+  const ignored = groups.flatMap((group) =>
+    group.action === "force" && group.uncompared.length > 0
+      ? `group ${group.groupId} will ignore its log on node ${group.uncompared.join(", ")}`
+      : [],
+  );
+  return [start, ...ignored].join("; ");
 }
 
-function describePlan({ keep, gone, groups }: ClusterPlan): string {
+function describePlan({ keep, gone, groups, isFenced }: ClusterPlan): string {
   const rows = groups.map((group) => [group.groupId, group.kind, describeChoice(group)]);
   return (
     formatTable(["group", "kind", "plan"], rows) +
     `survivors: node ${keep.map(({ nodeId }) => nodeId).join(", ")}\n` +
-    `permanently abandoned: node ${gone.join(", ")}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED\n`
+    `permanently abandoned: node ${gone.join(", ")}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED\n` +
+    (isFenced
+      ? ""
+      : "WARNING: the feature level is below 5, so you must keep those nodes stopped and restart all clients\n")
   );
 }
 
@@ -100,7 +109,11 @@ function describeChoice(group: GroupChoice): string {
       const { nodeId, index, timestampMs } = group.from;
       const written = timestampMs === 0 ? "" : `, written ${new Date(timestampMs).toISOString()}`;
       const least = group.missing > 0 ? `; at least ${group.missing} later entries are LOST` : "";
-      return `continues on node ${nodeId} after entry ${index}${written}${least}`;
+      const newer =
+        group.uncompared.length > 0
+          ? `; node ${group.uncompared.join(", ")} has not opened its log, which MAY BE NEWER`
+          : "";
+      return `continues on node ${nodeId} after entry ${index}${written}${least}${newer}`;
     }
   }
 }

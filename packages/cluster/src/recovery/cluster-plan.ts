@@ -1,11 +1,17 @@
 import type { Configuration, Member, RaftClient } from "@dt/raft";
+import { NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { RpcError } from "@dt/rpc";
 import { formatAddress, type HostPort } from "../address.ts";
 import { argumentError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
 import { compare } from "./offline-replica.ts";
-import { askSurvivor, type SurvivingReplica, type Survivor } from "./survivor-service.ts";
+import {
+  askSurvivor,
+  type KnownGroup,
+  type SurvivingReplica,
+  type Survivor,
+} from "./survivor-service.ts";
 
 /** Any other failure shows that the node runs, so it must not be abandoned. */
 const UNREACHABLE: ReadonlySet<string> = new Set([
@@ -21,13 +27,21 @@ export type GroupChoice = { readonly groupId: number; readonly kind: string } &
   (
     | { readonly action: "keep" | "empty" | "skip" }
     /** It continues from the newest surviving log. At least `missing` committed entries are lost. */
-    | { readonly action: "force"; readonly from: SurvivingReplica; readonly missing: number }
+    | {
+        readonly action: "force";
+        readonly from: SurvivingReplica;
+        readonly missing: number;
+        /** The survivors whose replica does not run. Their logs may be newer. */
+        readonly uncompared: readonly number[];
+      }
   );
 
 /** The recovery of a cluster on the nodes that respond. */
 export interface ClusterPlan {
   readonly keep: readonly Member[];
   readonly gone: readonly number[];
+  /** False if a group's feature level is too low for a new history. */
+  readonly isFenced: boolean;
   /** The config group is the first. */
   readonly groups: readonly GroupChoice[];
 }
@@ -37,10 +51,10 @@ export async function planClusterRecovery(
   raft: RaftClient,
   timeoutMs: number,
 ): Promise<ClusterPlan | null> {
-  // The survivors need an election timeout to notice the loss of their leader.
+  // The survivors need an election timeout to notice the loss of their leader. A log that is still opening may be the newest.
   const found = await retryUntil(() => findSurvivors(raft, timeoutMs), {
     timeoutMs,
-    isDone: (nodes) => followerOfLost(nodes) === undefined,
+    isDone: (nodes) => followerOfLost(nodes) === undefined && !nodes.some(isOpening),
   });
   const configs = found.flatMap(({ replicas }) => replicas.filter(isConfig)).toSorted(newestFirst);
   const [config] = configs;
@@ -68,28 +82,53 @@ export async function planClusterRecovery(
     survivors.flatMap((each) => each.replicas),
     ({ groupId }) => groupId,
   );
-  const stopped = new Set(survivors.flatMap((each) => each.stopped));
-  const groups = owner.groups.map(({ groupId, incarnation, kind }): GroupChoice => {
-    const all = (replicas.get(groupId) ?? []).filter((each) => each.incarnation === incarnation);
-    const [from] = all.filter(isVoter).toSorted(newestFirst);
-    if (from === undefined) {
-      return { groupId, kind, action: stopped.has(groupId) || all.length > 0 ? "skip" : "empty" };
-    }
-    return hasQuorum(from.configuration, ids)
-      ? { groupId, kind, action: "keep" }
-      : forced(kind, from, all);
-  });
+  const stopped = Map.groupBy(
+    survivors.flatMap(({ nodeId, hosted }) =>
+      hosted.flatMap(({ groupId, phase }) => (phase === "running" ? [] : { groupId, nodeId })),
+    ),
+    ({ groupId }) => groupId,
+  );
+  const others = knownGroups(owner, survivors).map(
+    ({ groupId, incarnation, kind }): GroupChoice => {
+      const all = (replicas.get(groupId) ?? []).filter((each) => each.incarnation === incarnation);
+      const [from] = all.filter(isVoter).toSorted(newestFirst);
+      if (from === undefined) {
+        return { groupId, kind, action: stopped.has(groupId) || all.length > 0 ? "skip" : "empty" };
+      }
+      return hasQuorum(from.configuration, ids)
+        ? { groupId, kind, action: "keep" }
+        : forced(
+            kind,
+            from,
+            all,
+            stopped.get(groupId)?.map(({ nodeId }) => nodeId),
+          );
+    },
+  );
+  const groups = [forced("config", config, configs), ...others];
   return {
     keep,
     gone: members
       .map(({ nodeId }) => nodeId)
       .filter((id) => !ids.includes(id))
       .toSorted((a, b) => a - b),
-    groups: [
-      forced("config", config, configs),
-      ...groups.toSorted((a, b) => a.groupId - b.groupId),
-    ],
+    isFenced: groups.every(
+      (each) => each.action !== "force" || each.from.level >= NEW_HISTORY_LEVEL,
+    ),
+    groups,
   };
+}
+
+/** The latest incarnation of each group, by id. A survivor can run a group whose entry `owner` has stored but not applied. */
+function knownGroups(owner: Survivor, survivors: readonly Survivor[]): KnownGroup[] {
+  const all = [...survivors.flatMap(({ hosted }) => hosted), ...owner.groups].toSorted(
+    (a, b) => a.groupId - b.groupId || a.incarnation - b.incarnation,
+  );
+  return [...new Map(all.map((group) => [group.groupId, group])).values()];
+}
+
+function isOpening({ hosted }: Survivor): boolean {
+  return hosted.some(({ phase }) => phase === "starting");
 }
 
 /** Asks the client's endpoints, and every member that any node names. */
@@ -135,9 +174,10 @@ function forced(
   kind: string,
   from: SurvivingReplica,
   all: readonly SurvivingReplica[],
+  uncompared: readonly number[] = [],
 ): GroupChoice {
   const missing = Math.max(0, ...all.map(({ heardCommitIndex }) => heardCommitIndex - from.index));
-  return { groupId: from.groupId, kind, action: "force", from, missing };
+  return { groupId: from.groupId, kind, action: "force", from, missing, uncompared };
 }
 
 /** Witnesses do not count: the recovery deletes their records. */

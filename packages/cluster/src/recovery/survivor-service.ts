@@ -4,7 +4,7 @@ import { connectWithin } from "../admin/node-reports.ts";
 import { callerOf } from "../audit/audit-trail.ts";
 import { RECOVER_COMMAND } from "../commands.ts";
 import { ServerError } from "../errors.ts";
-import type { GroupReconciler } from "../groups/group-reconciler.ts";
+import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
 import type { MetadataSource } from "../metadata/local-metadata.ts";
 import type { ClusterSecurity } from "../node/node-options.ts";
 import { parsePart, stageRecovery, type RecoveryPart } from "./staged-recovery.ts";
@@ -19,6 +19,7 @@ export interface SurvivingReplica {
   readonly timestampMs: number;
   readonly heardCommitIndex: number;
   readonly leaderId: number;
+  readonly level: number;
   readonly configuration: Configuration;
 }
 
@@ -30,11 +31,13 @@ export interface Survivor {
   /** Why the node dropped its part of a recovery at this start, or an empty string. */
   readonly problem: string;
   readonly replicas: readonly SurvivingReplica[];
-  /** The groups whose replica has failed or is still opening. */
-  readonly stopped: readonly number[];
-  /** The groups in the node's copy of the cluster metadata. */
-  readonly groups: readonly { groupId: number; incarnation: number; kind: string }[];
+  /** The groups that the node has or should have a replica of. */
+  readonly hosted: readonly (KnownGroup & Pick<GroupReport, "phase">)[];
+  /** The groups in the node's copy of the cluster metadata. It lacks the entries that the node has not applied. */
+  readonly groups: readonly KnownGroup[];
 }
+
+export type KnownGroup = Pick<GroupReport, "groupId" | "incarnation" | "kind">;
 
 interface SurvivorParts {
   readonly raft: RaftServer;
@@ -111,7 +114,7 @@ function describeGroups({
   raft,
   reconciler,
   source,
-}: SurvivorParts): Pick<Survivor, "replicas" | "stopped" | "groups"> {
+}: SurvivorParts): Pick<Survivor, "replicas" | "hosted" | "groups"> {
   return {
     replicas: raft
       .groups()
@@ -123,6 +126,7 @@ function describeGroups({
           lastTimestampMs: timestampMs,
           heardCommitIndex,
           leaderId,
+          level,
         } = group.status();
         return {
           nodeId,
@@ -133,12 +137,14 @@ function describeGroups({
           timestampMs,
           heardCommitIndex,
           leaderId,
+          level,
           configuration,
         };
       }),
-    stopped: reconciler
+    hosted: reconciler
       .reports()
-      .flatMap(({ groupId, phase }) => (phase === "running" || phase === "left" ? [] : groupId)),
+      .filter(({ phase }) => phase !== "left" && phase !== "removing")
+      .map(({ groupId, incarnation, kind, phase }) => ({ groupId, incarnation, kind, phase })),
     groups: [...source.entries()].flatMap(([groupId, { entry }]) => {
       if (entry instanceof ServerError || entry.state === "removed") {
         return [];
