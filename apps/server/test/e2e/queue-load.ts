@@ -12,7 +12,7 @@ import {
 } from "@dt/mq";
 import { RaftError, type RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { runChecker } from "./run-checker.ts";
 
 /** Messages in flight per producer. */
@@ -31,13 +31,24 @@ const GROUP = "billing";
 
 /** The events that producers and consumers have observed, in the checker's format. */
 class History {
-  readonly #events: object[] = [];
+  readonly #events: Record<string, unknown>[] = [];
   acknowledged = 0;
   /** Sends that were rejected or have an unknown outcome. */
   failures = 0;
+  /** The values that were acknowledged since a loss was permitted, or null. In a compacted topic, only the last of each key. */
+  sinceLoss: Map<string, { value: string; offset: number }> | null = null;
 
-  add(event: object): void {
+  add(event: Record<string, unknown>): void {
     this.#events.push(event);
+  }
+
+  /** The values of `sinceLoss` that a consumer or a group has not read. */
+  unreadBy(reader: string): string[] {
+    const reads = this.#events.filter(({ group, consumer }) => (group ?? consumer) === reader);
+    const read = new Set(reads.map(({ value }) => value));
+    return Array.from(this.sinceLoss?.values() ?? [], ({ value }) => value).filter(
+      (value) => !read.has(value),
+    );
   }
 
   /** Resolves with the checker's output. Rejects if it finds a problem. */
@@ -58,7 +69,7 @@ async function produce(
 ): Promise<void> {
   await using producer = mq.producer({ batchBytes: 2048, timeoutMs: TIMEOUT_MS });
   let number = 0;
-  const events: object[] = [];
+  const events: Record<string, unknown>[] = [];
   const send = async (): Promise<void> => {
     while (!over.aborted) {
       const at = number++;
@@ -72,6 +83,10 @@ async function produce(
         const { partition, offset } = await producer.send(topic, message);
         events[at] = { ...event, outcome: "ok", partition: String(partition), offset };
         history.acknowledged++;
+        const id = isCompacted ? key : value;
+        if (offset > (history.sinceLoss?.get(id)?.offset ?? -1)) {
+          history.sinceLoss?.set(id, { value, offset });
+        }
       } catch (error) {
         const isSure =
           (error instanceof MqError || error instanceof RaftError) && !error.mayHaveExecuted;
@@ -88,23 +103,35 @@ async function produce(
   events.forEach((event) => history.add(event));
 }
 
-async function consume(
+/** Starts a consumer's loop again after the error that reports a permitted loss. */
+export function followLoss(isPermitted: () => boolean, loop: () => Promise<void>): Promise<void> {
+  return loop().catch((error: MqError) =>
+    isPermitted() && error.code === "DT_MQ_OFFSET_AHEAD"
+      ? followLoss(isPermitted, loop)
+      : Promise.reject(error),
+  );
+}
+
+function consume(
   consumer: Consumer | GroupConsumer,
   name: string,
   history: History,
   group?: string,
 ): Promise<void> {
-  for await (const message of consumer) {
-    const { partition, offset } = message;
-    history.add({
-      event: "read",
-      consumer: name,
-      partition: String(partition),
-      offset,
-      value: String(message.value ?? message.headers["value"]),
-      group,
-    });
-  }
+  const loop = async (): Promise<void> => {
+    for await (const message of consumer) {
+      const { partition, offset } = message;
+      history.add({
+        event: "read",
+        consumer: name,
+        partition: String(partition),
+        offset,
+        value: String(message.value ?? message.headers["value"]),
+        group,
+      });
+    }
+  };
+  return followLoss(() => history.sinceLoss !== null, loop);
 }
 
 /** Wraps the channel of a group member, and records the member's partition assignments in the history. */
@@ -196,6 +223,11 @@ export class QueueLoad {
     }
   }
 
+  /** Permits the loss of the messages so far. `check` then requires that every reader gets the later ones. */
+  allowLoss(): void {
+    this.#history.sinceLoss = new Map();
+  }
+
   #join(): void {
     const name = `member ${this.#reading.length}`;
     const mq = new MqClient(watch(this.#raft, name, this.#history));
@@ -216,9 +248,7 @@ export class QueueLoad {
     const untilRead = () =>
       until("every message at the consumers", () => {
         const positions = consumers.map((each) => each.positions().map(({ offset }) => offset));
-        return positions.every((offsets) =>
-          offsets.every((offset, at) => offset >= (ends[at] ?? 0)),
-        )
+        return positions.every((offsets) => ends.every((end, at) => (offsets[at] ?? 0) >= end))
           ? true
           : null;
       });
@@ -238,6 +268,14 @@ export class QueueLoad {
     consumers.forEach((each) => each.close());
     await Promise.all(this.#members.map(({ member }) => member.close()));
     await Promise.all(this.#reading);
-    return this.#history.check();
+    if (this.#history.sinceLoss === null) {
+      return this.#history.check();
+    }
+    expect(["first", "second", GROUP].map((each) => this.#history.unreadBy(each))).toEqual([
+      [],
+      [],
+      [],
+    ]);
+    return "";
   }
 }

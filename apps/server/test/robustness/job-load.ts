@@ -44,6 +44,12 @@ export class JobLoad implements Workload {
     return this.#done.size;
   }
 
+  allowLoss(): void {
+    this.#outcomes.forEach((outcome, value) =>
+      this.#outcomes.set(value, outcome === "ok" ? "unknown" : outcome),
+    );
+  }
+
   async check(): Promise<void> {
     await this.#loops.stop();
     const lost = (): string[] =>

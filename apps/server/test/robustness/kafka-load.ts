@@ -12,7 +12,7 @@ const partition = "0";
 /** An idempotent Kafka producer and a Kafka consumer group on a topic with one partition. */
 export class KafkaLoad implements Workload {
   acknowledged = 0;
-  readonly #history: object[] = [];
+  readonly #history: Record<string, unknown>[] = [];
   readonly #loops = new Loops();
   readonly #kafka: Kafka;
   readonly #mq: MqClient;
@@ -22,6 +22,8 @@ export class KafkaLoad implements Workload {
   #consumer: Consumer | null = null;
   #sent = 0;
   #nextOffset = 0;
+  /** The length of the history when a loss was permitted. */
+  #lossAt: number | null = null;
 
   constructor(secured: SecuredCluster, topic: string) {
     this.#topic = topic;
@@ -40,11 +42,23 @@ export class KafkaLoad implements Workload {
     onTestFinished(() => this.#disconnect());
   }
 
+  allowLoss(): void {
+    this.#lossAt = this.#history.length;
+  }
+
   async check(): Promise<void> {
     const end = async (): Promise<number> =>
       (await this.#mq.describe(this.#topic))[0]?.nextOffset ?? 0;
     const before = await end();
     await until("the Kafka consumer to catch up", () => this.#nextOffset >= before);
+    const sent = this.#history
+      .slice(this.#lossAt ?? Infinity)
+      .filter(({ outcome }) => outcome === "ok");
+    const unreadBy = (reader: string) => {
+      const read = this.#history.filter(({ consumer }) => consumer === reader);
+      return sent.filter(({ value }) => !read.some((each) => each["value"] === value));
+    };
+    await expect.poll(() => unreadBy("kafka")).toEqual([]);
     await this.#disconnect();
     const last = (await end()) - 1;
     for await (const message of this.#mq.consumer(this.#topic, { from: "earliest" })) {
@@ -55,7 +69,11 @@ export class KafkaLoad implements Workload {
         break;
       }
     }
-    expect(await runChecker("queue-histories", this.#history)).toContain(" 0 problems");
+    expect(unreadBy("native")).toEqual([]);
+    // The checker permits no loss.
+    if (this.#lossAt === null) {
+      expect(await runChecker("queue-histories", this.#history)).toContain(" 0 problems");
+    }
   }
 
   async #send(): Promise<void> {

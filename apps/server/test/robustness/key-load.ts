@@ -21,21 +21,21 @@ interface Port {
 
 /** Puts and gets on shared keys through several ports. The history must be linearizable. */
 export class KeyLoad implements Workload {
-  readonly #history: object[] = [];
+  readonly #history: { key: string; [field: string]: unknown }[] = [];
   readonly #keys = new Set<string>();
   readonly #loops = new Loops();
   readonly #ports: readonly Port[];
   readonly #acknowledged: number[];
+  #count = 0;
 
   constructor(ports: readonly Port[]) {
     this.#ports = ports;
     this.#acknowledged = ports.map(() => 0);
     const below = seededIntegers();
-    let count = 0;
     for (let client = 0; client < CLIENTS_PER_PORT * ports.length; client++) {
       this.#loops.add(PAUSE_MS, async () => {
-        const key = `app/${Math.floor(count++ / OPERATIONS_PER_KEY)}`;
-        await this.#call(client, key, below(2) === 0 ? String(count) : null);
+        const key = `app/${Math.floor(this.#count++ / OPERATIONS_PER_KEY)}`;
+        await this.#call(client, key, below(2) === 0 ? String(this.#count) : null);
       });
     }
   }
@@ -45,12 +45,18 @@ export class KeyLoad implements Workload {
     return Math.min(...this.#acknowledged);
   }
 
+  allowLoss(): void {
+    this.#keys.clear();
+    this.#count += OPERATIONS_PER_KEY;
+  }
+
   async check(): Promise<void> {
     await this.#loops.stop();
     for (const key of this.#keys) {
       await until(`the last value of ${key}`, () => this.#call(0, key, null));
     }
-    expect(await runChecker("histories", this.#history)).toContain("linearizable");
+    const history = this.#history.filter(({ key }) => this.#keys.has(key));
+    expect(await runChecker("histories", history)).toContain("linearizable");
   }
 
   /** Puts `value`, or gets the key if it is null. Returns whether the call succeeded. */

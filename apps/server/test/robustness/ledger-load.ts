@@ -40,6 +40,8 @@ export class LedgerLoad implements Workload {
   #highest = 0;
   /** The last result of the live read. */
   #watched = 0;
+  /** Changes when earlier counts stop being a lower bound. */
+  #history = 0;
 
   static async start(secured: SecuredCluster, admin: ClusterAdmin): Promise<LedgerLoad> {
     await admin.groups.add({ groupId: LEDGER_GROUP, kind: "ledger", members: [1, 2, 3] });
@@ -59,9 +61,9 @@ export class LedgerLoad implements Workload {
     }
     for (const replica of [false, true]) {
       this.#loops.add(PAUSE_MS, async () => {
-        const least = this.#highest;
+        const [least, history] = [this.#highest, this.#history];
         const count = await ledger.count(undefined, { ...CALL, replica }).catch(() => Infinity);
-        if (count < least) {
+        if (count < least && history === this.#history) {
           this.#staleReads.push(`${count} entries after ${least} were acknowledged`);
         }
       });
@@ -74,13 +76,14 @@ export class LedgerLoad implements Workload {
   async #watch(): Promise<void> {
     const { signal } = this.#watching;
     let least = Math.max(this.#watched, this.#highest);
+    let history = this.#history;
     try {
       for await (const count of this.#ledger.count.watch(undefined, { ...CALL, signal })) {
-        if (count < least) {
+        if (count < least && history === this.#history) {
           this.#staleReads.push(`a live read gave ${count} entries instead of at least ${least}`);
         }
         this.#watched = count;
-        least = count + 1;
+        [least, history] = [count + 1, this.#history];
       }
     } catch (error) {
       if (!isDtError(error) || error instanceof MethodError) {
@@ -91,6 +94,15 @@ export class LedgerLoad implements Workload {
 
   get acknowledged(): number {
     return this.#highest;
+  }
+
+  allowLoss(): void {
+    this.#outcomes.forEach((outcome, id) =>
+      this.#outcomes.set(id, outcome === "failed" ? outcome : "unknown"),
+    );
+    this.#history++;
+    this.#highest = 0;
+    this.#watched = 0;
   }
 
   async check(): Promise<void> {
@@ -106,8 +118,10 @@ export class LedgerLoad implements Workload {
       ([id, outcome]) => outcome !== "unknown" && outcome !== (positions.get(id) ?? "failed"),
     );
     expect(wrong).toEqual([]);
-    // Both versions have written.
-    expect(new Set(entries.map(({ note }) => note === null)).size).toBe(2);
+    // Both versions have written. The tests of disasters deploy none.
+    expect(new Set(entries.map(({ note }) => note === null)).size).toBe(
+      this.#history === 0 ? 2 : 1,
+    );
     // Such reads go to the replicas in turn.
     for (let read = 0; read < 6; read++) {
       const copy = await this.#ledger.entries(undefined, { replica: true });

@@ -16,13 +16,15 @@ const LIMITS = { concurrency: 6, keyConcurrency: 1, rate: { max: 50, perMs: 200 
  */
 export class QueueHandleLoad implements Workload {
   acknowledged = 0;
-  readonly #history: object[] = [];
+  readonly #history: Record<string, unknown>[] = [];
   readonly #loops = new Loops();
   readonly #results: Promise<void>[] = [];
   readonly #queue: TopicQueue<string, string, string>;
   readonly #admin: TopicQueue<string>;
   readonly #close: () => Promise<unknown>;
   #count = 0;
+  /** The length of the history when a loss was permitted. */
+  #lossAt: number | null = null;
 
   /** `app` may write to the topic, and `root` may administer it. */
   static async start(app: RaftClient, root: RaftClient, topic: string): Promise<QueueHandleLoad> {
@@ -86,6 +88,10 @@ export class QueueHandleLoad implements Workload {
     this.#close = () => Promise.all([worker.close(), running]);
   }
 
+  allowLoss(): void {
+    this.#lossAt = this.#history.length;
+  }
+
   async check(): Promise<void> {
     await this.#loops.stop();
     const empty = { ...LIMITS, waiting: 0, delayed: 0, running: 0, retrying: 0 };
@@ -94,7 +100,19 @@ export class QueueHandleLoad implements Workload {
     await expect.poll(status).toMatchObject(empty);
     await Promise.all(this.#results);
     await this.#close();
-    expect(await runChecker("queue-histories", this.#history)).toContain(" 0 problems");
+    if (this.#lossAt === null) {
+      expect(await runChecker("queue-histories", this.#history)).toContain(" 0 problems");
+      return;
+    }
+    // The checker permits no loss. Every later job that nothing removes must finish, and no handle may get another job's result.
+    const results = this.#history.filter(({ event }) => event === "result");
+    expect(results.filter(({ value, result }) => result !== value)).toEqual([]);
+    const added = this.#history
+      .slice(this.#lossAt)
+      .filter(({ orderKey, outcome }) => orderKey !== undefined && outcome === "added");
+    const done = new Set(this.#history.filter(({ isDone }) => isDone).map(({ value }) => value));
+    expect(added).not.toEqual([]);
+    expect(added.filter(({ value }) => !done.has(value))).toEqual([]);
   }
 
   async #send(

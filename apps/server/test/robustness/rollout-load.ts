@@ -54,14 +54,19 @@ export class RolloutLoad implements Workload {
     return this.#ends.size;
   }
 
+  allowLoss(): void {
+    this.#ends.clear();
+  }
+
   async check(): Promise<void> {
+    await expect.poll(() => [...this.#ends.values()]).toContain("done");
+    await expect.poll(() => [...this.#ends.keys()].some(isInvalid)).toBe(true);
     await this.#loops.stop();
     const current = async () => (await this.#releases.state()).current;
     await expect.poll(async () => (await current())?.rollout?.state).not.toBe("running");
     const { release = 0 } = (await current()) ?? {};
     const sizes = (): number[] => this.#instances.map((settings) => settings.current.size);
     await expect.poll(sizes).toEqual([release, release, release]);
-    expect([...this.#ends.values()]).toContain("done");
     const invalid = [...this.#ends].filter(([number]) => isInvalid(number));
     expect(new Set(invalid.map(([, end]) => end))).toEqual(new Set(["failed"]));
   }

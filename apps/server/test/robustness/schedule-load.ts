@@ -1,6 +1,7 @@
 import { MqClient } from "@dt/mq";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished } from "vitest";
+import { followLoss } from "../e2e/queue-load.ts";
 import { APP, type SecuredCluster } from "./secured-cluster.ts";
 import type { Workload } from "./workload.ts";
 
@@ -8,6 +9,7 @@ import type { Workload } from "./workload.ts";
 export class ScheduleLoad implements Workload {
   readonly #times: number[] = [];
   readonly #stop: () => Promise<unknown>;
+  #lossMs = 0;
 
   constructor(secured: SecuredCluster, topic: string) {
     const mq = new MqClient(secured.connect(APP));
@@ -20,7 +22,12 @@ export class ScheduleLoad implements Workload {
         () => true,
         () => null,
       ),
-    ).then(() => consumer.run(({ timestampMs }) => void this.#times.push(timestampMs)));
+    ).then(() =>
+      followLoss(
+        () => this.#lossMs > 0,
+        () => consumer.run(({ timestampMs }) => void this.#times.push(timestampMs)),
+      ),
+    );
     this.#stop = async () => {
       const nowMs = Date.now();
       await until("the missed occurrences", () => (this.#times.at(-1) ?? 0) >= nowMs);
@@ -33,9 +40,14 @@ export class ScheduleLoad implements Workload {
     return this.#times.length;
   }
 
+  allowLoss(): void {
+    this.#lossMs = Date.now();
+  }
+
   async check(): Promise<void> {
     await this.#stop();
-    const [firstMs = 0] = this.#times;
-    expect(this.#times).toEqual(this.#times.map((_, at) => firstMs + 1000 * at));
+    const times = this.#times.filter((timeMs) => timeMs >= this.#lossMs);
+    const firstMs = Math.max(this.#times[0] ?? 0, Math.ceil(this.#lossMs / 1000) * 1000);
+    expect(times).toEqual(times.map((_, at) => firstMs + 1000 * at));
   }
 }

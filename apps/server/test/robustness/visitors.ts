@@ -78,9 +78,11 @@ export class Visitors implements Workload {
   }
 
   async check(): Promise<void> {
+    await expect
+      .poll(() => [...this.#counts].filter(([, { forbidden }]) => forbidden === 0))
+      .toEqual([]);
     await this.#loops.stop();
     expect(this.#violations).toEqual([]);
-    expect([...this.#counts].filter(([, { forbidden }]) => forbidden === 0)).toEqual([]);
   }
 
   async #visit(port: string, probe: Probe, node: ClusterNode, user: string): Promise<void> {

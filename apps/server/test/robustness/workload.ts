@@ -5,6 +5,8 @@ import { onTestFinished } from "vitest";
 export interface Workload {
   /** The number of acknowledged operations. */
   readonly acknowledged: number;
+  /** Permits the loss of the writes so far. The clients keep running. No node may be able to respond to them during the call. */
+  allowLoss?(): void;
   /** Stops the clients when the cluster is healthy again. Throws if they observed a violation. */
   check(): Promise<unknown>;
 }

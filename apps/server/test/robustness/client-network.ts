@@ -1,0 +1,37 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { Socket } from "node:net";
+import { freePorts } from "@dt/raft/testing";
+import { onTestFinished } from "vitest";
+
+/** Decides which ports the clients of this process can reach. It affects only the connections that are opened after this call. */
+export async function controlClientNetwork() {
+  const [closedPort = 0] = await freePorts(1);
+  const exempt = new AsyncLocalStorage<true>();
+  const open = new Map<Socket, number>();
+  let blocked: readonly (number | null)[] = [];
+  const connect = Reflect.get(Socket.prototype, "connect") as (...args: unknown[]) => Socket;
+  Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
+    const [options] = args.flat() as [{ port: number }];
+    if (exempt.getStore() === undefined) {
+      open.set(
+        this.once("close", () => open.delete(this)),
+        options.port,
+      );
+      if (blocked.includes(options.port)) {
+        options.port = closedPort;
+      }
+    }
+    return connect.apply(this, args);
+  };
+  onTestFinished(() => void (Socket.prototype.connect = connect));
+  return {
+    /** Breaks the connections to these ports, and refuses new ones until the next call. */
+    block(ports: readonly (number | null)[]): void {
+      blocked = ports;
+      const reset = Object.assign(new Error("the link is cut"), { code: "ECONNRESET" });
+      open.forEach((port, socket) => ports.includes(port) && socket.destroy(reset));
+    },
+    /** Runs clients that are beside the blocked ports. */
+    beyond: <T>(work: () => T): T => exempt.run(true, work),
+  };
+}
