@@ -34,7 +34,7 @@ export async function startWorkloads(secured: SecuredCluster) {
   const local: LocalTopic = {
     name,
     partitionOn: ({ nodeId }) => {
-      const { groupId } = rows.find(({ members }) => members.includes(nodeId))!;
+      const { groupId = 0 } = rows.find(({ members }) => members.includes(nodeId)) ?? {};
       return { groupId, partition: groups.indexOf(groupId) };
     },
   };

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Readable } from "node:stream";
 import { test } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../command/numbers.ts";
 import { KvStateMachine } from "../state-machine.ts";
@@ -81,4 +82,16 @@ test("a moved tree keeps its history limits", async () => {
   await moved.restoreSnapshot(moveRevisions(snapshot(), 1000, TXN_LEVEL), TXN_LEVEL);
   assert.deepEqual(moved.tree.history.limits, { ...DEFAULT_LIMITS, revisions: 7 });
   assert.equal(moved.tree.revision, 1002);
+});
+
+test("the golden snapshot of feature level 5 keeps the revision and the lease of a new history", async () => {
+  const golden =
+    "44544b560001000000000000001e8480060000000000100000000000000001000000000000000109000000000028000000000000000100000000000000010000000000000007000000000000ea60000000000000ea6000000000000000000044544b560001000000000000001e8480000000000000000000";
+  const machine = new KvStateMachine();
+  await machine.restoreSnapshot(Readable.from([Buffer.from(golden, "hex")]), 5);
+  assert.equal(machine.tree.revision, 2_000_000);
+  assert.deepEqual(
+    Array.from(machine.tree.leases.all(), ({ ttlMs, isRenewable }) => [ttlMs, isRenewable]),
+    [[60_000, false]],
+  );
 });
