@@ -44,12 +44,11 @@ export function historyName(groupId: number, historyTerm: number): string {
   return `${groupId}.${historyTerm}`;
 }
 
-export const HISTORY_NAME: Rule = is.optional(
-  is.matching(
-    "the history of a job",
-    (name: unknown) => typeof name === "string" && /^\d{1,10}\.\d{1,10}$/u.test(name),
-  ),
-);
+export function isHistoryName(name: unknown): name is string {
+  return typeof name === "string" && /^\d{1,10}\.\d{1,10}$/u.test(name);
+}
+
+export const HISTORY_NAME: Rule = is.optional(is.matching("the history of a job", isHistoryName));
 
 /** Returns a function that replaces the offsets of the named history's lost messages with one that no message has. */
 export function offsetsFrom(

@@ -255,6 +255,16 @@ test("a handle reaches its own job or none", async () => {
   expect(await queue.get({ partition: 0, offset: lost.offset })).toMatchObject({ value: "new" });
 });
 
+test("a record with a history field of its own still names its job", async () => {
+  const { mq } = await start();
+  const queue = mq.topic<string>("t").queue("q");
+  for (const history of [null, "queued", ["queued"]]) {
+    const record = { ...(await queue.send("job")), history } as JobRef;
+    expect(await queue.get(record)).toMatchObject({ value: "job" });
+    expect(await queue.cancel(record)).toBe(true);
+  }
+});
+
 test("the handle of a lost dead job does not reach another dead letter", async () => {
   const { mq, save, restore } = await start();
   await mq.createTopic("dead");

@@ -4,6 +4,7 @@ import {
   type JobName,
   type ListedJob,
 } from "../../command/queue.ts";
+import { isHistoryName } from "../../history.ts";
 import type { AnyJobInfo, JobRef } from "./job-info.ts";
 import { JOB_CALL, unlessLevel, type QueueCalls } from "./queue-calls.ts";
 
@@ -88,13 +89,16 @@ export function nameOf(job: JobRef | string): JobName & Pick<JobRef, "history"> 
   return typeof job === "string" ? { id: Buffer.from(job).toString("base64") } : positionOf(job);
 }
 
-/** The history of a dead job is that of another partition. */
+/** The history of a dead job is that of another partition. An application's record may have a `history` of its own. */
 export function positionOf({
   offset,
   history,
   deadLetter,
 }: JobRef): Pick<JobRef, "offset" | "history"> {
-  return { offset, history: deadLetter === undefined ? history : undefined };
+  return {
+    offset,
+    history: deadLetter === undefined && isHistoryName(history) ? history : undefined,
+  };
 }
 
 function newestFirst(a: AnyJobInfo, b: AnyJobInfo): number {

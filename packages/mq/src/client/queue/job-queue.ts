@@ -19,7 +19,7 @@ import {
 import { JOB_STATES } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
-import { HISTORY_NAME, historyName, historyTermOf, offsetsFrom } from "../../history.ts";
+import { historyName, historyTermOf, isHistoryName, offsetsFrom } from "../../history.ts";
 import { required } from "../../required.ts";
 import { resolveOptions } from "../check-options.ts";
 import { MessageReader } from "../consumer/read-messages.ts";
@@ -96,13 +96,7 @@ export interface QueueParts {
 }
 
 const POSITION = { partition: is.integer(0), offset: is.integer(0) };
-const REF = {
-  job: is.shape({
-    ...POSITION,
-    history: HISTORY_NAME,
-    deadLetter: is.optional(is.shape(POSITION)),
-  }),
-};
+const REF = { job: is.shape({ ...POSITION, deadLetter: is.optional(is.shape(POSITION)) }) };
 const CURSOR = /^(\d{1,5})\/(\d{1,15})(\/\d{1,15})?$/;
 const LIST_RULES = {
   limit: is.integer(1, MAX_PAGE),
@@ -449,7 +443,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** Whether a dead or failed job was lost with an earlier history. For other jobs, the leader checks that in each request. */
   async #isLost(job: JobRef, deadLetterTopic: string): Promise<boolean> {
-    if (job.history === undefined) {
+    if (!isHistoryName(job.history)) {
       return false;
     }
     const { partition, offset } = job.deadLetter ?? job;
@@ -459,9 +453,9 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   async #find(job: JobRef): Promise<AnyJobInfo | null> {
-    const { partition, offset, deadLetter, history } = job;
+    const { partition, offset, deadLetter } = job;
     if (deadLetter === undefined) {
-      const span = { states: JOB_STATES, offset, endOffset: offset + 1, history };
+      const span = { states: JOB_STATES, ...positionOf(job), endOffset: offset + 1 };
       return (await this.#listUnfinished(partition, span, 1)).jobs[0] ?? null;
     }
     const topic = await this.#findDeadLetterTopic();
