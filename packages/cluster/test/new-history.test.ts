@@ -118,6 +118,45 @@ test("abandoned nodes lose their clients, and stop for good when they reach any 
   expect(await site.tree().get("old")).toMatchObject({ kind: "value" });
 });
 
+test.for(["recovery", "repair"])(
+  "after a %s, a client follows a cluster that is created again",
+  async (kind) => {
+    const site = await Site.start(1);
+    const tree = site.tree();
+    await tree.put("key", "1");
+    await site.stop();
+    await (kind === "recovery" ? site.recover([1]) : dropCorruptEntries(site.dataDir(1), [1]));
+    await site.start(1);
+    expect(await tree.put("key", "2")).toBeGreaterThan(1e9);
+    await site.stop();
+    rmSync(site.dataDir(1), { recursive: true });
+    await site.start(1);
+    await site.stop();
+    await site.start(1);
+    expect(await tree.get("key")).toBeNull();
+  },
+);
+
+test("a client rejects a node that has joined the abandoned cluster since the recovery", async () => {
+  const site = await Site.start(3);
+  await site.tree().put("key", "1");
+  await site.replicated(1);
+  await site.stop();
+  await site.recover([3]);
+  await site.start(3);
+  const client = site.client();
+  await site.tree(1, client).put("key", "2");
+  await site.stop();
+  await site.start(1, 2);
+  const [listen] = await newMembers(1);
+  const added = { ...listen!, nodeId: 4 };
+  site.options = { members: [], listen };
+  await site.start(4);
+  await site.admin().addNode(added);
+  await site.replicated(1);
+  await expect(client.connectTo(added)).rejects.toThrow("DT_RAFT_WRONG_HISTORY");
+});
+
 test("a recovered copy at another address has no effect on the original cluster", async () => {
   const site = await Site.start(3);
   await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });

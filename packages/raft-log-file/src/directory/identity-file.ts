@@ -17,6 +17,7 @@ const STARTS_AT = 292;
 const HISTORY_AT = 296;
 const LEVEL_AT = 312;
 const START_IDS_AT = 316;
+const CREATED_AT = 444;
 const INODE_AT = 496;
 const CRC_AT = FILE_BYTES - 4;
 
@@ -45,6 +46,8 @@ export interface Identity {
 /** An identity with the ids of its recent starts, newest first, as 16 hexadecimal digits each. */
 export interface KeptIdentity extends Identity {
   readonly startIds: readonly string[];
+  /** When the directory was created, in Unix milliseconds. 0 if 0.4.0 or earlier has written the file. */
+  readonly createdMs: number;
 }
 
 /** An identity with the inode numbers of its file. */
@@ -102,7 +105,8 @@ export function newIdentity(
   historyId: Buffer | null,
 ): KeptIdentity {
   const storeId = randomBytes(STORE_ID_BYTES);
-  return { clusterId, nodeId, storeId, starts: 0, historyId, level: 0, startIds: [] };
+  const createdMs = Date.now();
+  return { clusterId, nodeId, storeId, starts: 0, historyId, level: 0, startIds: [], createdMs };
 }
 
 /**
@@ -195,6 +199,7 @@ function encode(identity: KeptIdentity, inode: bigint): Buffer {
   identity.historyId?.copy(bytes, HISTORY_AT);
   bytes.writeUInt32BE(identity.level, LEVEL_AT);
   bytes.write(identity.startIds.join(""), START_IDS_AT, "hex");
+  bytes.writeDoubleBE(identity.createdMs, CREATED_AT);
   bytes.writeBigUInt64BE(inode, INODE_AT);
   bytes.writeUInt32BE(crc32(bytes, 0, CRC_AT), CRC_AT);
   return bytes;
@@ -219,6 +224,7 @@ function decode(bytes: Buffer, path: string): Omit<StoredIdentity, "foundAs"> {
     historyId: historyId.some((byte) => byte !== 0) ? historyId : null,
     level: bytes.readUInt32BE(LEVEL_AT),
     startIds: decodeStartIds(bytes),
+    createdMs: bytes.readDoubleBE(CREATED_AT),
     madeAs: bytes.readBigUInt64BE(INODE_AT),
   };
 }

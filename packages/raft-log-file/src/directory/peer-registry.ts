@@ -43,6 +43,11 @@ export class PeerRegistry {
     return this.#own.start;
   }
 
+  /** @internal */
+  get createdMs(): number {
+    return this.#own.current.createdMs;
+  }
+
   /** The other nodes that this node has ever been connected to. */
   get knownNodes(): number[] {
     return this.#stores.nodeIds;

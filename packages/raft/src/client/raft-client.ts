@@ -96,10 +96,13 @@ export class RaftClient {
     checker.check(options, RULES);
     this.#timeoutMs = options.timeoutMs ?? 10_000;
     this.#hasLargeFrames = (options.rpc?.maxFrameBytes ?? Infinity) >= GATHERED_FRAME_BYTES;
-    const history = new NewestHistory(() => {
-      this.#links.reconnect();
-      this.#watch.forgetTerms();
-    }, options.historyStartMs);
+    const history = new NewestHistory(
+      {
+        reconnect: () => this.#links.reconnect(),
+        forgetTerms: () => this.#watch.forgetTerms(),
+      },
+      options.historyStartMs,
+    );
     this.#links = new Links(listOf(options.endpoints), options.rpc ?? {}, {
       onHandshake: history.reject,
     });

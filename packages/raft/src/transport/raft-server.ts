@@ -69,7 +69,7 @@ import {
 import { addAdminCommands } from "./handlers/admin-commands.ts";
 import { failRequest } from "./handlers/request-failure.ts";
 import { addSessionCommands } from "./handlers/session-commands.ts";
-import { HistoryFence } from "./handshake/history-fence.ts";
+import { ageCapabilities, HistoryFence } from "./handshake/history-fence.ts";
 
 /** The cache of entries gets at most this much beside the clients' memory budget. */
 const CACHE_SHARE = 1 / 8;
@@ -186,7 +186,10 @@ export class RaftServer {
           rejectPeer(self, peer, this.transport.connectedPeer(peer.nodeId)) ??
           this.transport.rejectLevel(peer) ??
           this.#rejectClient(peer),
-        capabilities: () => fence.capabilities(),
+        capabilities: () => [
+          ...fence.capabilities(),
+          ...ageCapabilities(ownMember && stores?.createdMs),
+        ],
         isThrottled: (peer) => peer.role !== MEMBER_ROLE,
         tunnelTarget: (address) => this.#memberAt(address),
         logger: new RejectionLog(this.#logger, () => this.#clock.nowMs()),

@@ -17,6 +17,8 @@ export interface StoreStart {
 export interface StoreRegistry {
   /** The id of this node's data directory: 32 hexadecimal digits, generated when it was created. */
   readonly ownStore: string;
+  /** When this directory was created, in Unix milliseconds; 0 if unknown. @internal */
+  readonly createdMs?: number;
   /** Returns the first store seen for a member, or null if the member is new. */
   knownStore(nodeId: NodeId): string | null;
   /** Records a member's store. Takes effect immediately and is persisted asynchronously. */
