@@ -5,7 +5,7 @@
 //
 // Costs:
 // - A record is valid only until the history discards it, so readers must copy it immediately.
-// - A slab is freed only when all its slots are free. Records never move, so a few of them can keep a slab.
+// - A slab is freed only when all its slots are free. The tree therefore moves the records out of sparse slabs.
 //
 // Rejected alternatives:
 // - One buffer per value has the slowest puts and wastes memory.
@@ -15,6 +15,7 @@
 import {
   hasLease,
   LEASE_BYTES,
+  readLease,
   RECORD_HEAD_BYTES,
   writeNewHead,
   writeNextHead,
@@ -41,6 +42,8 @@ const LOOP_MAX_BYTES = 48;
  * size class. Records are immutable, and a released slot is reused by the next record of its class.
  */
 export class RecordSpace {
+  /** The size of the slots' records that were released since the last `drain`. */
+  releasedBytes = 0;
   readonly #classes: (SizeClass | undefined)[] = [];
   /** The last class used. With thousands of small trees, `#classes` is not in the CPU cache. */
   #lastClass = OWN_BUFFER;
@@ -99,8 +102,25 @@ export class RecordSpace {
     const slotStart = hasLease(start) ? start - LEASE_BYTES : start;
     const sizeClass = classOf(end - slotStart);
     if (sizeClass !== OWN_BUFFER) {
+      this.releasedBytes += end - slotStart;
       this.#classes[sizeClass]?.release(buf, slotStart);
     }
+  }
+
+  /** Stops allocating from the slabs that are more than half empty, if they add up to `leastBytes`. Returns those slabs. */
+  drain(leastBytes: number): ReadonlySet<Buffer> {
+    const sparse = this.#classes.flatMap((each) => each?.sparseSlabs() ?? []);
+    const slabs = new Set(sparse.length * SLAB_BYTES < leastBytes ? [] : sparse);
+    this.#classes.forEach((each) => each?.reuseExcept(slabs));
+    this.releasedBytes = 0;
+    return slabs;
+  }
+
+  /** Moves a record to another slot. Only `node` may refer to it. */
+  move(node: RecordHolder): void {
+    const { recordBuf, recordStart, recordEnd } = node;
+    this.restore(node, recordBuf, recordStart, recordEnd, readLease(recordBuf, recordStart));
+    this.release(recordBuf, recordStart, recordEnd);
   }
 
   #take(node: RecordHolder, recordBytes: number, lease: bigint | null): void {
@@ -139,8 +159,8 @@ class SizeClass {
   /** The offset of the next unused slot in the slab. */
   #next = 0;
   readonly #bySlab = new Map<Buffer, FreeSlots>();
-  /** The slabs that have a released slot. */
-  readonly #reusable: FreeSlots[] = [];
+  /** The slabs that have a released slot and are not being drained. */
+  #reusable: FreeSlots[] = [];
 
   constructor(slotBytes: number) {
     this.#slotBytes = slotBytes;
@@ -168,6 +188,21 @@ class SizeClass {
     this.#next += this.#slotBytes;
   }
 
+  sparseSlabs(): Buffer[] {
+    return this.#reusable
+      .filter(
+        ({ slab, starts }) =>
+          slab !== this.#slab && 2 * starts.length * this.#slotBytes > SLAB_BYTES,
+      )
+      .map(({ slab }) => slab);
+  }
+
+  reuseExcept(drained: ReadonlySet<Buffer>): void {
+    this.#reusable = [...this.#bySlab.values()].filter(
+      ({ slab, starts }) => starts.length > 0 && !drained.has(slab),
+    );
+  }
+
   release(slab: Buffer, start: number): void {
     const free = this.#bySlab.get(slab);
     if (free === undefined) {
@@ -178,7 +213,7 @@ class SizeClass {
       this.#reusable.push(free);
     } else if ((count + 1) * this.#slotBytes > SLAB_BYTES && slab !== this.#slab) {
       this.#bySlab.delete(slab);
-      this.#reusable.splice(this.#reusable.lastIndexOf(free), 1);
+      this.#reusable = this.#reusable.filter((each) => each !== free);
       EMPTY_SLABS.push(new WeakRef(slab));
     }
   }

@@ -1,5 +1,6 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no promises.
 import assert from "node:assert/strict";
+import { Lane } from "@dt/rpc/internal";
 import { Rejection } from "../rejection.ts";
 import { isKeyAt, readKey, ROOT_KEY, type ByteKey } from "./byte-key.ts";
 import { HistoryRestore } from "./history/history-restore.ts";
@@ -22,6 +23,7 @@ import {
   keyWork,
   NODE_WORK,
   Slice,
+  SLICE_WORK,
   sortInSlices,
   UPDATE_WORK,
   type Job,
@@ -34,6 +36,10 @@ export const MAX_NODES = 10_000_000;
 export const VALUE_BYTES = 200;
 export const DIRECTORY_BYTES = 600;
 export const LEASE_OBJECT_BYTES = 400;
+
+/** Defragmentation visits every node, so it waits until this much, and a quarter of the tree's size, is in sparse slabs. */
+const MIN_SPARSE_BYTES = 4 << 20;
+const defragmenting = new Lane("long");
 
 /**
  * Stores nodes by key, and the children of each directory in order. A write that changes anything gets one
@@ -60,12 +66,16 @@ export class Tree implements TreeReader {
   #era = 0;
   /** True between `begin` and `commit` or `rollBack`. */
   #isOpen = false;
+  /** The slabs that are being emptied, and the last key visited. */
+  #draining: { readonly slabs: ReadonlySet<Buffer>; after: ByteKey | null } | null = null;
+  #isDefragmentDue = false;
 
   constructor(maxNodes: number = MAX_NODES, rules: KeyRules = TREE_KEYS) {
     this.#maxNodes = maxNodes;
     this.rules = rules;
     this.#removed = new RemovedNodes(rules);
     this.history = new History(this.#records, this.#removed);
+    this.history.onFreed = () => this.#scheduleDefragment();
     this.#records.create(this.#root, 0, 0, NO_RECORD, 0, 0);
     this.#nodes.add(this.#root);
   }
@@ -338,6 +348,8 @@ export class Tree implements TreeReader {
     this.#root = other.#root;
     this.#nodes = other.#nodes;
     this.#records = other.#records;
+    this.#draining = null;
+    other.isPaused = true; // Ends its defragmentation.
     this.#removed = other.#removed;
     this.leases.takeOver(other.leases);
     this.#nodeBytes = other.#nodeBytes;
@@ -383,6 +395,49 @@ export class Tree implements TreeReader {
     }
     return directory;
   }
+
+  #sparseLimit(): number {
+    return Math.max(MIN_SPARSE_BYTES, this.bytes / 4);
+  }
+
+  #scheduleDefragment(): void {
+    if (
+      !this.#isDefragmentDue &&
+      (this.#draining !== null || this.#records.releasedBytes >= this.#sparseLimit())
+    ) {
+      this.#isDefragmentDue = true;
+      defragmenting.defer(this.#defragment);
+    }
+  }
+
+  /** Moves records out of sparse slabs for one slice. While a reader or a write holds records, it waits for the next `onFreed`. */
+  readonly #defragment = (): void => {
+    this.#isDefragmentDue = false;
+    const { movableBelow } = this.history;
+    if (movableBelow === 0 || this.isPaused || this.#isOpen) {
+      return;
+    }
+    const draining = (this.#draining ??= {
+      slabs: this.#records.drain(this.#sparseLimit()),
+      after: null,
+    });
+    const walk = new TreeWalk(this, this.#root, draining.after, true);
+    let work = 0;
+    for (let node = walk.next(); node !== null && draining.slabs.size > 0; node = walk.next()) {
+      if (draining.slabs.has(node.recordBuf) && node.modRevision < movableBelow) {
+        this.#records.move(node);
+        work += UPDATE_WORK + bytesWork(node.valueLength);
+      }
+      if (++work >= SLICE_WORK) {
+        draining.after = node.key;
+        this.#scheduleDefragment();
+        return;
+      }
+    }
+    this.#draining = null;
+    // Slabs that kept a recent record take new ones again.
+    this.#records.drain(Infinity);
+  };
 
   #committed(): TreeReader {
     return new TreeAt(this, this.#removed, this.revision);

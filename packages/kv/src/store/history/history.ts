@@ -70,6 +70,8 @@ export class History {
   listener: HistoryListener | null = null;
   /** Called after a batch of entries, and when memory was freed. */
   onResized: () => void = () => {};
+  /** Called after changes were freed or unpinned. It must only schedule work. */
+  onFreed: () => void = () => {};
   /** The size of all records ever written. Deletes do not count, because they only move memory into the history. */
   writtenBytes = 0;
   /** The revision of the last explicit compaction. */
@@ -140,6 +142,11 @@ export class History {
   /** Like `bytes`, but includes the changes before the floor that are still in memory. */
   get heldBytes(): number {
     return this.#endOffset - this.#offsetOf(this.#log.begin);
+  }
+
+  /** No change in memory refers to a current record of an earlier revision. 0 while a pinned reader may hold any record. */
+  get movableBelow(): number {
+    return this.#pins.size > 0 ? 0 : this.#oldest;
   }
 
   /** The oldest revision at which a new watch can start. It is below the floor while large changes are retained. */
@@ -363,6 +370,7 @@ export class History {
   unpin(pin: Pin): void {
     if (this.#pins.delete(pin)) {
       this.#repin();
+      this.onFreed();
     }
   }
 
@@ -466,6 +474,8 @@ export class History {
         this.#free(SLICE_WORK);
         this.onResized();
       });
+    } else if (log.begin >= this.#begin) {
+      this.onFreed();
     }
   }
 
