@@ -1,3 +1,4 @@
+import { bisect } from "@dt/codec/internal";
 import type { DamagedRange, EntryBatch, LogState, RaftLog, Write } from "@dt/raft";
 import type { LogCounters } from "./append/log-counters.ts";
 import { importBundledFile, readBundled, removeBundled } from "./bundles/bundled-file.ts";
@@ -175,6 +176,13 @@ export class FileLog implements RaftLog {
 
   dropHead(beforeIndex: number): void {
     this.#parts?.head.allow(beforeIndex);
+  }
+
+  /** See `RaftLog.segmentStart`. */
+  segmentStart(index: number): number {
+    const all = this.#parts?.segments.all ?? [];
+    const count = bisect(0, all.length, (at) => (all[at] as Segment).header.firstIndex <= index);
+    return all[Math.max(0, count - 1)]?.header.firstIndex ?? index;
   }
 
   /**

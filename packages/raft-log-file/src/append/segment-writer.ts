@@ -119,7 +119,10 @@ export class SegmentWriter implements FlushListener {
 
   /** Whether a deleted segment would be reused as the next one. */
   wantsSpare(segment: Segment): boolean {
-    return this.#filler.wantsSpare && segment.header.segmentBytes === this.#context.segmentBytes;
+    const { segmentBytes } = this.#context;
+    // A segment that was rolled early has little allocated space to offer, and would keep expired entries on disk.
+    const isWorthwhile = segment.endOffset >= segmentBytes / 8;
+    return this.#filler.wantsSpare && isWorthwhile && segment.header.segmentBytes === segmentBytes;
   }
 
   /** Records that a spare file exists. */

@@ -94,6 +94,12 @@ export interface RaftLog {
   dropHead(beforeIndex: number): void;
 
   /**
+   * For a log that compacts in whole segments: the first index of the segment that holds `index`, or of the nearest segment. It
+   * lets a group with `firstRetainedIndex` delete the snapshots that would free no segment. Default: `index`.
+   */
+  segmentStart?(index: number): number;
+
+  /**
    * Fills the ranges in `LogState.damaged`, each from its start, in as many calls as needed.
    * Resolves to the new state. Once no range is left, the log is open normally. Rejects with
    * DT_LOG_GAP if the entries differ from the originals. Valid only for a corrupt log.

@@ -1,3 +1,4 @@
+import type { RaftLog } from "../../log/raft-log.ts";
 import {
   isSnapshotNotFound,
   type SnapshotMeta,
@@ -55,14 +56,25 @@ export class SnapshotCatalog {
   }
 
   /**
-   * Keeps the newest `count` snapshots before `firstRetained` and all later ones. Deletes the rest,
+   * Keeps the newest `count` snapshots before `firstRetained` and the newest `count` of all. In between, it keeps the first
+   * `count` in each segment of `log`, because they will allow the segment before it to be dropped. Deletes the rest,
    * and any snapshot before `logBaseIndex`, from which the log no longer continues.
    */
-  retain(count: number, firstRetained: number, logBaseIndex: number): void {
+  retain(
+    count: number,
+    firstRetained: number,
+    logBaseIndex: number,
+    log: Pick<RaftLog, "segmentStart"> = {},
+  ): void {
     const isLater = ({ index }: SnapshotMeta): boolean => index >= firstRetained;
     const end = count + this.#metas.filter(isLater).length;
+    const isRedundant = (meta: SnapshotMeta, at: number): boolean => {
+      const start = log.segmentStart?.(meta.index + 1) ?? Infinity;
+      const earlier = this.#metas[at + count]?.index ?? -1;
+      return at >= count && isLater(meta) && earlier >= Math.max(start - 1, logBaseIndex);
+    };
     const isKept = (meta: SnapshotMeta, at: number): boolean =>
-      at < end && meta.index >= logBaseIndex;
+      at < end && meta.index >= logBaseIndex && !isRedundant(meta, at);
     const dropped = this.#metas.filter((meta, at) => !isKept(meta, at));
     this.#metas = this.#metas.filter(isKept);
     for (const { id } of dropped) {

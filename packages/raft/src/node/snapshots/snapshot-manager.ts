@@ -284,9 +284,9 @@ export class SnapshotManager {
   }
 
   #retain(): void {
-    const { catalog, core, firstRetainedIndex, options } = this.#parts;
+    const { catalog, core, firstRetainedIndex, log, options } = this.#parts;
     this.#firstRetained = firstRetainedIndex();
-    catalog.retain(options.snapshotKeep, this.#firstRetained, core.firstIndex - 1);
+    catalog.retain(options.snapshotKeep, this.#firstRetained, core.firstIndex - 1, log);
   }
 
   /**
