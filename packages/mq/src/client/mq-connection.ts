@@ -135,7 +135,10 @@ export class MqConnection extends MqClient implements AsyncDisposable {
     }
     let sender = this.#senders.get(name);
     if (sender === undefined) {
-      sender = new TypedSender(() => this.producer());
+      sender = new TypedSender(
+        () => this.producer(),
+        () => this.#senders.delete(name),
+      );
       this.#senders.set(name, sender);
     }
     return sender;

@@ -12,6 +12,9 @@ interface Lookup {
   isDone: boolean;
 }
 
+/** Nothing tells the cache of deleted topics, so it evicts the oldest entry beyond this number. */
+const MAX_TOPICS = 10_000;
+
 /** Caches topic metadata. An entry is fetched again after it turns out to be stale. */
 export class TopicCache {
   /** The raft group that stores topic metadata. */
@@ -35,6 +38,9 @@ export class TopicCache {
     }
     const lookup = { topic: this.#fetchTopic(name, timeoutMs), timeoutMs, isDone: false };
     this.#topics.set(name, lookup);
+    if (this.#topics.size > MAX_TOPICS) {
+      this.forget(this.#topics.keys().next().value as string);
+    }
     lookup.topic.then(
       () => (lookup.isDone = true),
       () => this.forget(name),

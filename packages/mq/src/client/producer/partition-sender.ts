@@ -62,6 +62,10 @@ export class PartitionSender {
     return this.#open !== null;
   }
 
+  get isIdle(): boolean {
+    return this.#open === null && this.#full.length + this.#sent.length === 0;
+  }
+
   /** Throws like `BatchWriter.add`. */
   add(message: RecordInput, sender: Sender, nowMs: number): void {
     let batch = this.#open ?? this.#begin();

@@ -29,6 +29,10 @@ export class SendBuffers {
     return this.#spare.pop() ?? new BatchWriter(INITIAL_BYTES);
   }
 
+  dropSpare(): void {
+    this.#spare.length = 0;
+  }
+
   took(bytes: number): void {
     this.#bytes += bytes;
   }

@@ -12,11 +12,13 @@ import type { TopicCache } from "../topic-cache.ts";
 import { withParent, type Tracer } from "../tracer.ts";
 import { rejectOne, TopicSender } from "./topic-sender.ts";
 
-/** How often the producer checks for new partitions. */
+/** How often the producer checks for new partitions and deleted topics. */
 const REFRESH_MS = 60_000;
 
 /** Sends messages to topics. An acknowledged message is on the disks of a majority of replicas. */
 export class Producer {
+  /** Called at each refresh while the producer has no topic. @internal */
+  onUnused: (() => void) | null = null;
   readonly #topics: TopicCache;
   readonly #parts: ProducerParts;
   readonly #tracer: Tracer | null;
@@ -174,8 +176,19 @@ export class Producer {
       this.#topics.forget(topic);
       this.#topics.find(topic).then(
         (info) => sender.setPartitions(info),
-        () => {}, // The next send to this topic reports the error.
+        // The next send to this topic reports the error.
+        (error: unknown) => {
+          const isDeleted = error instanceof MqError && error.code === "DT_MQ_TOPIC_UNKNOWN";
+          if (isDeleted && sender.isIdle && this.#senders.get(topic) === sender) {
+            this.#senders.delete(topic);
+            this.#last = null;
+          }
+        },
       );
+    }
+    if (this.#senders.size === 0) {
+      this.#parts.buffers.dropSpare();
+      this.onUnused?.();
     }
   }
 

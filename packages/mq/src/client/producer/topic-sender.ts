@@ -54,6 +54,11 @@ export class TopicSender {
     this.#onGone = onGone;
   }
 
+  /** True if every message has an outcome. */
+  get isIdle(): boolean {
+    return this.#held.length === this.#firstHeld && this.#partitions.every(({ isIdle }) => isIdle);
+  }
+
   /** Updates the partitions after the topic has grown or was recreated. */
   setPartitions({ groupIds, maxBatchBytes }: TopicInfo): void {
     this.#partitions = groupIds.map((id, at) => {
