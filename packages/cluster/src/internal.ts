@@ -49,12 +49,14 @@ export {
   type UnderReplicatedGroup,
 } from "./gen/groups.ts";
 export type { RightsBook } from "./gen/rights.ts";
+export { diskUsage } from "./groups/disk-usage.ts";
 export { GroupRecords } from "./groups/group-records.ts";
 export { recordBackup } from "./health/last-backup.ts";
 export { adviceOnMoves, describeMove } from "./health/moved-nodes.ts";
 export type { NodeHealth } from "./health/node-health.ts";
 export { failedRolloutsOf, warningsOf } from "./health/warnings.ts";
 export { ADMIN_TIMEOUT_MS } from "./metadata/group-admin.ts";
+export { decodeGroupEntry, groupKey, isDeletedPartition } from "./metadata/group-entry.ts";
 export {
   PARTITION_KIND,
   COORDINATOR_KIND,

@@ -218,7 +218,7 @@ async function describeTopic(
     true,
     async (topics) => {
       const listed = await topics.get(name);
-      return [listed, await topics.summaries(listed.entry)] as const;
+      return [listed, await topics.summaries(listed.entry, { withDisk: true })] as const;
     },
   );
   const { stdout } = context.terminal;
@@ -228,16 +228,17 @@ async function describeTopic(
     return;
   }
   const rows = summaries.map(
-    ({ startOffset, nextOffset, bytes, messages }: PartitionSummary, at) => [
+    ({ startOffset, nextOffset, bytes, messages, diskBytes }: PartitionSummary, at) => [
       at,
       entry.groups[at] ?? 0,
       startOffset,
       nextOffset,
       messages ?? nextOffset - startOffset,
       bytes,
+      diskBytes ?? "?",
     ],
   );
-  const head = ["partition", "group", "first", "next", "messages", "bytes"];
+  const head = ["partition", "group", "first", "next", "messages", "bytes", "disk bytes"];
   await print(stdout, formatTable(head, rows));
 }
 

@@ -1,10 +1,9 @@
-import { readdir, stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { SecureContextOptions } from "node:tls";
 import { messageOf } from "@dt/codec/internal";
 import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
-import { formatAddress } from "@dt/cluster/internal";
+import { diskUsage, formatAddress } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
 import {
   EtcdPort,
@@ -25,9 +24,6 @@ import { EtcdGroup } from "./etcd-group.ts";
 import { EtcdLogins } from "./etcd-logins.ts";
 import { preferLocalReplica } from "./local-replica.ts";
 import { StoreStatus } from "./store-status.ts";
-
-/** The unit of `stat.blocks`. */
-const BLOCK_BYTES = 512;
 
 /** Serves etcd clients on this node, whichever nodes host the store's group. */
 export class NodeEtcd implements EtcdHost {
@@ -101,11 +97,7 @@ export class NodeEtcd implements EtcdHost {
   async diskBytes(): Promise<number> {
     try {
       const directory = join(this.#node.config.dataDir, String(await this.#group.find()));
-      const entries = await readdir(directory, { recursive: true });
-      const files = await Promise.allSettled(entries.map((entry) => stat(join(directory, entry))));
-      return files
-        .map((file) => (file.status === "fulfilled" ? file.value.blocks * BLOCK_BYTES : 0))
-        .reduce((sum, bytes) => sum + bytes, 0);
+      return await diskUsage(directory);
     } catch {
       return 0;
     }

@@ -1,5 +1,6 @@
 import { addKvCommands, KvStateMachine } from "@dt/kv";
 import type { GroupOptions, RaftGroup, StateMachine, WitnessStore } from "@dt/raft";
+import type { FileLog } from "@dt/raft-log-file";
 import type { CommandTable } from "@dt/rpc";
 import type { AclGuard } from "../acl/acl-guard.ts";
 import { ServerError } from "../errors.ts";
@@ -40,7 +41,7 @@ export interface GroupParts<R = unknown> {
   /** Same as the `onLeading` option of `addGroup` in `dt/raft`. */
   onLeading?(term: number | null): void;
   /** Receives the log before the replica starts. @internal */
-  onLog?(log: { roll(): void }): void;
+  onLog?(log: FileLog): void;
   /**
    * Called once, after the last call of the state machine. Close its files here. dt awaits the result before it calls the kind
    * again for this group, deletes `directory`, or finishes closing the node. An error is logged.

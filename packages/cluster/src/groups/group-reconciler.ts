@@ -1,7 +1,7 @@
 import { asError } from "@dt/codec/internal";
 import type { Configuration, GroupStatus, Member, RaftGroup, Logger } from "@dt/raft";
 import { ServerError } from "../errors.ts";
-import type { GroupEntry } from "../metadata/group-entry.ts";
+import { isDeletedPartition, type GroupEntry } from "../metadata/group-entry.ts";
 import type { MetadataSource } from "../metadata/local-metadata.ts";
 import type { GroupRecords } from "./group-records.ts";
 import type { HostedGroups } from "./hosted-groups.ts";
@@ -85,7 +85,7 @@ class ReconciledGroup {
 export interface ReconcilerParts {
   readonly nodeId: number;
   readonly source: MetadataSource;
-  readonly records: Pick<GroupRecords, "read" | "write" | "remove">;
+  readonly records: Pick<GroupRecords, "read" | "write" | "remove" | "purge" | "remains">;
   readonly hosted: Pick<HostedGroups, "open" | "update" | "stop" | "remove" | "removeFiles">;
   readonly logger: Logger;
   /** Milliseconds before a failed or postponed step is retried. Default: 1000. */
@@ -146,6 +146,7 @@ export class GroupReconciler {
     }
     // The node does not serve yet, and `settled` must cover all these groups.
     this.#pass(false, Infinity);
+    this.#parts.records.remains.forEach((groupId) => this.#checkRemains(groupId));
   }
 
   /** Schedules a reconciliation of all replicas. Must be called whenever the cluster's nodes may have changed. */
@@ -219,6 +220,7 @@ export class GroupReconciler {
     }
     const entries = this.#parts.source.entries();
     for (const groupId of this.#parts.source.takeChanged()) {
+      this.#checkRemains(groupId);
       const isNew = !this.#groups.has(groupId);
       const seen = entries.get(groupId) ?? null;
       if (isNew && nextStep(groupId, this.#parts.nodeId, null, seen).kind !== "none") {
@@ -256,6 +258,20 @@ export class GroupReconciler {
     }
     if (mustConfirm || !this.#hasConfirmed) {
       this.#confirm();
+    }
+  }
+
+  /** Repeats the removal of a deleted partition whose directory an earlier version or a crash has left. */
+  #checkRemains(groupId: number): void {
+    const { records, source } = this.#parts;
+    if (
+      isDeletedPartition(source.entries().get(groupId)?.entry) &&
+      records.remains.delete(groupId)
+    ) {
+      const replica = this.#groups.get(groupId) ?? new ReconciledGroup(groupId, null);
+      replica.record ??= { entry: null, revision: 0, began: [], phase: "removing" };
+      this.#groups.set(groupId, replica);
+      this.#scheduleOne(replica);
     }
   }
 
@@ -415,7 +431,12 @@ export class GroupReconciler {
     await this.#parts.records.write(groupId, removing);
     replica.record = removing;
     await this.#parts.hosted.remove(groupId);
-    await this.#parts.records.remove(groupId);
+    if (isDeletedPartition(this.#parts.source.entries().get(groupId)?.entry)) {
+      // This incarnation never votes again, because a node joins only with metadata that is confirmed as current.
+      await this.#parts.records.purge(groupId);
+    } else {
+      await this.#parts.records.remove(groupId);
+    }
     replica.record = null;
     replica.group = null;
     replica.isLeading = false;

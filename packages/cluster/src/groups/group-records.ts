@@ -1,3 +1,4 @@
+import { rm } from "node:fs/promises";
 import { join, dirname } from "node:path";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { DataDirectory, FileSystem } from "@dt/raft-log-file";
@@ -8,6 +9,8 @@ import type { GroupRecord } from "./next-step.ts";
 
 /** Stored next to the log and the snapshots of the group. */
 const NAME = "group.json";
+/** The suffix of a group's directory while it is being deleted. */
+const PURGED = ".purged";
 
 const RECORD = z.object({
   entry: z.unknown(),
@@ -24,6 +27,8 @@ const WIDTH = 32;
  * without the cluster metadata. A record is written before the data and removed after it.
  */
 export class GroupRecords {
+  /** The groups of which `read` found only the term and vote, or an interrupted `purge`. */
+  readonly remains: Set<number> = new Set();
   readonly #data: DataDirectory;
   readonly #fileSystem: FileSystem;
 
@@ -56,6 +61,10 @@ export class GroupRecords {
         records.set(id, { entry: null, revision: 0, phase: "here", began: [] });
       }
     }
+    others.filter((id) => !records.has(id)).forEach((id) => this.remains.add(id));
+    names
+      .filter((name) => name.endsWith(PURGED))
+      .forEach((name) => this.remains.add(Number.parseInt(name, 10)));
     return records;
   }
 
@@ -68,6 +77,15 @@ export class GroupRecords {
   async remove(groupId: number): Promise<void> {
     await removeText(this.#fileSystem, this.#file(groupId));
     await this.#fileSystem.syncDirectory(join(this.#data.path, String(groupId)));
+  }
+
+  /** Like `remove`, but also deletes the term and vote. The rename keeps a crash from leaving a part of them. */
+  async purge(groupId: number): Promise<void> {
+    const path = join(this.#data.path, String(groupId));
+    await rm(path + PURGED, { recursive: true, force: true });
+    await this.#fileSystem.rename(path, path + PURGED);
+    await this.#fileSystem.syncDirectory(this.#data.path);
+    await rm(path + PURGED, { recursive: true, force: true });
   }
 
   async readOne(groupId: number): Promise<GroupRecord | null> {

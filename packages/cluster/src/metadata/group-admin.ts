@@ -22,6 +22,7 @@ import {
   FIRST_WITNESS,
   groupIdOf,
   groupKey,
+  isDeletedPartition,
   GROUPS,
   type GroupEntry,
   type ListedGroup,
@@ -93,6 +94,10 @@ const PAUSE_MS = 100;
 const RESPONSE_MS = 2000;
 /** The time to wait for a group's leader before its nodes are queried individually. */
 const LEADER_MS = 500;
+/** The number of deleted partitions whose entries stay, so that coordinators see them. */
+const KEPT_DELETED = 1000;
+/** Below this feature level, nodes and coordinators have not cleaned up after deleted partitions. */
+const FORGET_LEVEL = 5;
 
 /**
  * Adds, changes and removes groups in the cluster metadata. The nodes apply each change automatically, shortly after the
@@ -217,7 +222,7 @@ export class GroupAdmin {
     }
   }
 
-  /** Returns the entry of a group, or null if the group never existed. */
+  /** Returns the entry of a group, or null if the group never existed or is a partition that was deleted long ago. */
   async get(groupId: number): Promise<ListedGroup | null> {
     return toListed(groupId, await this.#tree.get(groupKey(groupId)));
   }
@@ -397,6 +402,38 @@ export class GroupAdmin {
       await this.#tree.delete(witnessesOf({ groupId, incarnation }), { recursive: true });
     }
     return removed;
+  }
+
+  /**
+   * Deletes the older entries of deleted partitions, once every node has reported that their data is gone. The entries
+   * that determine the next group id stay. `listed` is the result of `list`.
+   * @internal
+   */
+  async forgetDeleted(listed: readonly ListedGroup[], kept: number = KEPT_DELETED): Promise<void> {
+    const old = listed
+      .slice(0, -1)
+      .filter(({ entry }) => isDeletedPartition(entry) && entry.firstTerm === undefined)
+      .toSorted((a, b) => b.revision - a.revision)
+      .slice(kept);
+    const config = new RaftAdmin(this.#raft, CONFIG_GROUP_ID);
+    if (
+      old.length <= kept / 10 ||
+      (await config.status({ timeoutMs: this.#timeoutMs })).level < FORGET_LEVEL
+    ) {
+      return;
+    }
+    const reports = (await this.#askNodes()).map(({ report }) => report);
+    const seen = Math.min(...reports.map((report) => report?.revision ?? 0));
+    const hosted = new Set(
+      reports.flatMap((report) => report?.groups.map(({ groupId }) => groupId) ?? []),
+    );
+    const gone = old.filter(({ groupId, revision }) => revision <= seen && !hosted.has(groupId));
+    while (gone.length > 0) {
+      const compare = gone
+        .splice(0, 64)
+        .map(({ groupId, revision }) => ({ key: groupKey(groupId), modRevision: revision }));
+      await this.#tree.txn({ compare, success: compare.map(({ key }) => ({ op: "delete", key })) });
+    }
   }
 
   /**

@@ -2,7 +2,7 @@ import { resolveGroupOptions } from "@dt/raft";
 import * as z from "zod";
 import { ServerError } from "../errors.ts";
 import { LEADER_ZONES } from "../zones/labels.ts";
-import { CONFIG_GROUP_ID } from "./names.ts";
+import { CONFIG_GROUP_ID, PARTITION_KIND } from "./names.ts";
 import { parseEntry } from "./parse-entry.ts";
 
 /** The parent key of the groups in the cluster metadata: `groups/<id>`. */
@@ -120,4 +120,13 @@ export function decodeGroupEntry(groupId: number, bytes: Buffer): GroupEntry | S
     const problems = ["the entry is not valid JSON"];
     return new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems }, { cause });
   }
+}
+
+/** Whether the entry is what remains of a partition of a deleted topic. dt never assigns its id again. */
+export function isDeletedPartition(
+  entry: GroupEntry | ServerError | undefined,
+): entry is GroupEntry {
+  return (
+    !(entry instanceof ServerError) && entry?.state === "removed" && entry.kind === PARTITION_KIND
+  );
 }

@@ -1,6 +1,8 @@
+import { join } from "node:path";
 import { CONFIG_GROUP_ID, type GroupKind, type GroupParts, type OpenNode } from "@dt/cluster";
-import { COORDINATOR_KIND, PARTITION_KIND } from "@dt/cluster/internal";
+import { COORDINATOR_KIND, diskUsage, PARTITION_KIND } from "@dt/cluster/internal";
 import { coordinatorParts } from "../group/coordinator-parts.ts";
+import type { PartitionLog } from "../server/partition-group.ts";
 import { PartitionHost } from "../server/partition-host.ts";
 import { addTopicCommands } from "../server/topic-commands.ts";
 import { COORDINATOR_OPTIONS } from "../topic/coordinators.ts";
@@ -55,7 +57,7 @@ export function addBroker(node: OpenNode): Broker {
     };
   };
   const partition: GroupKind = (groupId): GroupParts => {
-    let log: { roll(): void } | null = null;
+    let log: (PartitionLog & { roll(): void }) | null = null;
     let leaderTerm: number | null = null;
     const parts = partitions.parts(() => topics.optionsOf(groupId), {
       confirmOptions: () =>
@@ -66,6 +68,8 @@ export function addBroker(node: OpenNode): Broker {
         !guard.isOn ||
         (guard.isCurrent(request, false) &&
           guard.allowsTopic(request.connection.peer, "read", topics.nameOf(groupId))),
+      log: () => log,
+      diskBytes: () => diskUsage(join(node.directory.path, String(groupId))),
       rollLog: () => log?.roll(),
       onError: (error) =>
         logger.warn(

@@ -1,7 +1,7 @@
 import { dirname } from "node:path/posix";
-import { TOPICS } from "@dt/cluster/internal";
+import { decodeGroupEntry, groupKey, isDeletedPartition, TOPICS } from "@dt/cluster/internal";
 import { valuesIn, type KvStateMachine } from "@dt/kv";
-import { changedValuesIn } from "@dt/kv/internal";
+import { changedValuesIn, valueAt } from "@dt/kv/internal";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
 import type { Histories } from "../history.ts";
@@ -76,6 +76,13 @@ export class LocalTopics implements TopicSource {
   /** @internal */
   histories(): ReadonlyMap<number, Histories> {
     return this.#histories.read(this.#stateMachine);
+  }
+
+  /** @internal */
+  isDeleted(groupId: number): boolean {
+    const value =
+      this.nameOf(groupId) === "" ? valueAt(this.#stateMachine.directory, groupKey(groupId)) : null;
+    return value !== null && isDeletedPartition(decodeGroupEntry(groupId, value.copyValue()));
   }
 
   /** Returns the topic of a partition's raft group, or an empty string if it is not known yet. */

@@ -11,14 +11,22 @@ export interface PartitionSummary {
   readonly bytes: number;
   /** The approximate number of messages. Present only if compaction has left gaps in the offsets. */
   readonly messages?: number;
+  /** The disk space of the leader's replica, including its snapshots. Present only on request, from leaders after 0.4.0. */
+  readonly diskBytes?: number;
 }
 
-/** `u64 start offset · u64 next offset · u64 bytes`, and optionally `u64 messages` */
+/** As the body of a request, this byte asks for `diskBytes`. */
+export const WITH_DISK = 1;
+
+/** `u64 start offset · u64 next offset · u64 bytes`, and optionally `u64 messages` and then `u64 disk bytes` */
 export function encodeSummary(writer: ByteWriter, summary: PartitionSummary): void {
   writer.u64(summary.startOffset);
   writer.u64(summary.nextOffset);
   writer.u64(summary.bytes);
-  if (summary.messages !== undefined) {
+  if (summary.diskBytes !== undefined) {
+    writer.u64(summary.messages ?? summary.nextOffset - summary.startOffset);
+    writer.u64(summary.diskBytes);
+  } else if (summary.messages !== undefined) {
     writer.u64(summary.messages);
   }
 }
@@ -27,10 +35,13 @@ export function decodeSummary(body: Buffer, start: number, end: number): Partiti
   if (end - start < 24) {
     throw new MqError({ code: "DT_MQ_BAD_REPLY" });
   }
+  const [startOffset, nextOffset] = [readUint64(body, start), readUint64(body, start + 8)];
+  const messages = end - start < 32 ? nextOffset - startOffset : readUint64(body, start + 24);
   return {
-    startOffset: readUint64(body, start),
-    nextOffset: readUint64(body, start + 8),
+    startOffset,
+    nextOffset,
     bytes: readUint64(body, start + 16),
-    ...(end - start < 32 ? {} : { messages: readUint64(body, start + 24) }),
+    ...(messages === nextOffset - startOffset ? {} : { messages }),
+    ...(end - start < 40 ? {} : { diskBytes: readUint64(body, start + 32) }),
   };
 }

@@ -41,6 +41,8 @@ export const COMPACTION_LEVEL = 2;
 export const CONTROL_LEVEL = 3;
 /** The feature level at which a queue records finished jobs, `runNow` and the cancellation of a running job. */
 export const HISTORY_LEVEL = 4;
+/** The feature level at which a trim may carry an index entry, and a coordinator deletes the offsets of deleted partitions. */
+export const EXPIRY_LEVEL = 5;
 
 /**
  * The payload of a log entry: a producer's batch, a new start offset, a `WorkChange`, the name of a work queue to delete,

@@ -72,3 +72,20 @@ it.each<GroupChange>([
     positions: new Map(positions),
   });
 });
+
+it("keeps the offset of a recreated topic when it deletes those of deleted partitions", () => {
+  const state = new CoordinatorState();
+  const group = "billing";
+  const positions = [
+    ["deleted/0", { offset: 5, metadata: "", groupId: 7 }],
+    ["recreated/0", { offset: 1, metadata: "", groupId: 9 }],
+  ] as const;
+  const changes: GroupChange[] = [
+    { kind: "commit", group, memberId: "", positions },
+    { kind: "deleteOffsets", group, partitions: ["deleted/0", "recreated/0"], groupIds: [7, 8] },
+  ];
+  for (const change of changes) {
+    state.applyBatch(oneEntry(GROUP_CHANGE, Buffer.from(JSON.stringify(change)), 0), []);
+  }
+  expect(state.groups.get(group)?.toStored().positions).toEqual([positions[1]]);
+});

@@ -110,7 +110,13 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
   #apply(change: GroupChange, timestampMs: number): GroupOutcome {
     const known = this.groups.get(change.group);
     if (change.kind === "deleteOffsets") {
-      known?.deleteOffsets(change.partitions);
+      const { partitions, groupIds } = change;
+      known?.deleteOffsets(
+        partitions.filter(
+          (name, at) =>
+            groupIds === undefined || known.positions.get(name)?.groupId === groupIds[at],
+        ),
+      );
       return DONE;
     }
     if (change.kind === "forget") {

@@ -7,7 +7,7 @@ import {
 } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
-import { MqCommand } from "../command/numbers.ts";
+import { EXPIRY_LEVEL, MqCommand } from "../command/numbers.ts";
 import { rejectRequest } from "../rejection.ts";
 import { overBudget } from "../server/resources.ts";
 import type { TopicSource } from "../server/topic-commands.ts";
@@ -76,6 +76,8 @@ const FORGET_AGAIN_MS = 60_000;
 /** Each of these entries may recompute a group's assignment, so only a few are in flight and applied in one turn. */
 const REBALANCING: ReadonlySet<GroupChange["kind"]> = new Set(["join", "leave", "topics"]);
 const MAX_REBALANCES = 4;
+/** The offsets of deleted partitions in one entry. */
+const MAX_PRUNED = 100;
 
 /**
  * Serves the consumer groups of one raft group on its leader. Heartbeat times are not replicated,
@@ -99,6 +101,8 @@ export class Coordinator {
   #waiting: Waiting[] = [];
   /** The version of each group and the revision of the topics at which its partition counts were last found correct. */
   readonly #counted = new WeakMap<ConsumerGroup, string>();
+  /** The same for its offsets, when they were last searched for deleted partitions. */
+  readonly #pruned = new WeakMap<ConsumerGroup, string>();
   readonly #samples = new WeakMap<ConsumerGroup, { key: string; positions: Positions }>();
   /** The groups whose new partition counts are proposed but not applied yet. */
   readonly #recounting = new Set<string>();
@@ -414,8 +418,12 @@ export class Coordinator {
     this.#classic.tick();
     const nowMs = performance.now();
     const waitingIds = new Set(this.#waiting.map(({ heartbeat }) => heartbeat.memberId));
+    const mayPrune = (this.#group.status?.().level ?? 0) >= EXPIRY_LEVEL;
     for (const [group, known] of this.#state.groups) {
       this.#rewind(group, known);
+      if (mayPrune) {
+        this.#prune(group, known);
+      }
       if ((known.classic?.members.length ?? 0) > 0) {
         // Load groups from an earlier leader's term, so that their dead members expire.
         this.#classic.find(group);
@@ -451,6 +459,34 @@ export class Coordinator {
     // They bypass the queue of rebalances, so that no join comes before the commit.
     for (const change of changes) {
       this.#propose(change, { succeed: end, fail: end }, false);
+    }
+  }
+
+  /** Deletes the offsets of deleted partitions. A commit for a new topic with the same name may be in flight, and stays. */
+  #prune(group: string, known: ConsumerGroup): void {
+    const checked = `${known.positionsVersion}/${this.#topics.revision}`;
+    if (this.#pruned.get(known) === checked) {
+      return;
+    }
+    this.#pruned.set(known, checked);
+    const partitions: PartitionName[] = [];
+    const groupIds: number[] = [];
+    for (const [name, { groupId }] of known.positions) {
+      if (
+        groupId !== undefined &&
+        groupIds.length < MAX_PRUNED &&
+        this.#topics.isDeleted?.(groupId) === true
+      ) {
+        partitions.push(name);
+        groupIds.push(groupId);
+      }
+    }
+    if (partitions.length > 0) {
+      const end = (): void => void this.#pruned.delete(known);
+      this.#propose(
+        { kind: "deleteOffsets", group, partitions, groupIds },
+        { succeed: end, fail: end },
+      );
     }
   }
 

@@ -86,6 +86,14 @@ export class OffsetIndex {
     }
   }
 
+  /** Replaces all entries up to `first` with it, unless the index already starts later. */
+  startAt(first: OffsetIndexEntry): void {
+    if (this.atOffset(first.offset) !== null) {
+      this.trim(first.offset);
+      this.#entries[0] = first;
+    }
+  }
+
   clear(): void {
     this.#entries = [];
   }

@@ -11,6 +11,7 @@ import { OffsetIndex } from "./offset-index.ts";
 import { decodePartition, encodePartition } from "./partition-snapshot.ts";
 import { ProducerTable } from "./producer-table.ts";
 import { summarizeQueues } from "./queue-description.ts";
+import { INDEXED_TRIM_BYTES, readFirstRetained, STEP_TRIM_BYTES } from "./trim-entry.ts";
 import { decodeWorkChange } from "./work-change.ts";
 import { WorkQueues } from "./work-queues.ts";
 
@@ -196,6 +197,11 @@ export class PartitionState implements StateMachine<number> {
       case EntryKind.deleteQueue:
         return Number(this.queues.delete(buf.toString("utf8", start, end)));
       default:
+        if (end - start === STEP_TRIM_BYTES) {
+          this.onCheckpoint?.(buf.readUInt8(end - 1));
+        } else if (end - start === INDEXED_TRIM_BYTES) {
+          this.marks.startAt(readFirstRetained(buf, start));
+        }
         return this.#trim(readUint64(buf, start), index);
     }
   }

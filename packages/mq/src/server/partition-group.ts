@@ -2,10 +2,14 @@ import type {
   GroupEntries,
   LeaderHint,
   Proposal,
+  RaftLog,
   ReadWaiter,
   ResolvedGroupOptions,
 } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
+
+/** What a partition reads of its replica's log. */
+export type PartitionLog = Required<Pick<RaftLog, "read" | "segmentStart" | "termAt">>;
 
 /** What a partition uses of its node. */
 export interface PartitionHooks {
@@ -15,6 +19,10 @@ export interface PartitionHooks {
   mayRead?(request: IncomingRequest): boolean;
   /** Starts a new log segment. */
   rollLog?(): void;
+  /** Without it, segments are not rolled by age. @internal */
+  log?(): PartitionLog | null;
+  /** Measures the replica's files. @internal */
+  diskBytes?(): Promise<number>;
   /** Reports a failure of background work. */
   onError?(error: unknown): void;
 }

@@ -1,11 +1,13 @@
 import { failRequest, RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { readUint64, writeUint64 } from "@dt/codec";
+import { readUint64 } from "@dt/codec";
 import { encodeOffset, wantsHistory } from "../command/offset.ts";
 import { readFetch } from "../command/fetch.ts";
-import { encodeSummary } from "../command/describe.ts";
+import { encodeSummary, WITH_DISK } from "../command/describe.ts";
 import { readFind, type SeekTarget } from "../command/find.ts";
-import { EntryKind, MqCommand } from "../command/numbers.ts";
+import { EntryKind, EXPIRY_LEVEL, MqCommand } from "../command/numbers.ts";
+import type { OffsetIndexEntry } from "../partition/offset-index.ts";
+import { encodeTrim } from "../partition/trim-entry.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
 import type { BatchWaiter } from "./produce/batch-waiter.ts";
 import { MqError } from "../errors.ts";
@@ -19,7 +21,8 @@ import { isCompacted, type PartitionOptions } from "./partition-options.ts";
 import { PartitionReader, type ReadBatches } from "./fetch/partition-reader.ts";
 import { ProduceHandler } from "./produce/produce-handler.ts";
 import { isRejectionCode, rejectRequest } from "../rejection.ts";
-import { retainedOffset } from "./retention.ts";
+import { QuietExpiry } from "./quiet-expiry.ts";
+import { maxAgeMs, retainedOffset } from "./retention.ts";
 import { PlaceholderQueue } from "./work/placeholder-queue.ts";
 import { WorkQueueHandler } from "./work/work-handler.ts";
 import { timeOf } from "../group-time.ts";
@@ -46,6 +49,7 @@ export class Partition {
   readonly #logReader: PartitionReader;
   readonly #reader: CompactedReader;
   readonly #compactor: Compactor;
+  readonly #quiet: QuietExpiry;
   readonly #hooks: PartitionHooks;
   readonly #producer: ProduceHandler;
   /** Created for the first request of a work queue. */
@@ -57,6 +61,7 @@ export class Partition {
   #retention: NodeJS.Timeout | null = null;
   /** Limits the log to one warning per outage of the metadata. */
   #isRetentionPaused = false;
+  #isSearching = false;
   #isWaking = false;
 
   constructor(
@@ -73,6 +78,7 @@ export class Partition {
     this.#logReader = new PartitionReader(group, state);
     this.#reader = new CompactedReader(group, state, this.#logReader);
     this.#compactor = new Compactor(group, state, this.#reader, options, hooks);
+    this.#quiet = new QuietExpiry(group, state);
     this.#placeholder = new PlaceholderQueue(group, state, options);
     this.#producer = new ProduceHandler(group, state, options, this.#placeholder, this.#compactor);
     state.onChange = () => this.#wake();
@@ -161,7 +167,7 @@ export class Partition {
         return target === null ? malformed(request) : void this.#find(request, target);
       }
       case MqCommand.describe:
-        return this.#describe(request);
+        return this.#describe(request, end > start && body[start] === WITH_DISK);
       case MqCommand.histories:
         return this.#group.read({
           ready: () => request.reply(encodeJson, this.state.histories),
@@ -197,11 +203,19 @@ export class Partition {
     return queues.all.size === 0 && (compacted.endOffset > 0 || isCompacted(this.#options()));
   }
 
-  #describe(request: IncomingRequest): void {
+  #describe(request: IncomingRequest, withDisk: boolean): void {
     const ready = (): void => {
       const { startOffset, nextOffset, retainedBytes: bytes, messageCount } = this.state;
       const gaps = messageCount < nextOffset - startOffset ? { messages: messageCount } : {};
-      request.reply(encodeSummary, { startOffset, nextOffset, bytes, ...gaps });
+      const summary = { startOffset, nextOffset, bytes, ...gaps };
+      if (withDisk && this.#hooks.diskBytes !== undefined) {
+        this.#hooks.diskBytes().then(
+          (diskBytes) => request.reply(encodeSummary, { ...summary, diskBytes }),
+          (error: unknown) => failWith(request, error),
+        );
+      } else {
+        request.reply(encodeSummary, summary);
+      }
     };
     this.#group.read({ ready, fail: (error) => failRequest(request, error) });
   }
@@ -224,6 +238,26 @@ export class Partition {
     if (!this.#compactor.isScanning) {
       this.#checkRetention();
       this.#compactor.check();
+      this.#rollIfOld().catch((error: unknown) => this.#report(error));
+    }
+  }
+
+  async #rollIfOld(): Promise<void> {
+    const log = this.#hooks.log?.() ?? null;
+    if (
+      log !== null &&
+      (await this.#quiet.takeRoll(log, this.timeMs(), maxAgeMs(this.#options())))
+    ) {
+      await this.#compactor.roll();
+      // In an empty partition, this moves the retained index past the new snapshots.
+      this.#begin(0, () => {});
+    }
+  }
+
+  /** The next leader repeats the work that a former one could not finish. */
+  #report(error: unknown): void {
+    if (this.#isLeading && !this.isStopped) {
+      this.#hooks.onError?.(error);
     }
   }
 
@@ -239,6 +273,7 @@ export class Partition {
     if (
       isAhead ||
       this.#placeholder.isExpired(nowMs) ||
+      this.#isOverdue(nowMs) ||
       this.#retainedOffset(nowMs) > startOffset
     ) {
       if (this.#hooks.confirmOptions === undefined) {
@@ -253,8 +288,17 @@ export class Partition {
     }
   }
 
-  #retainedOffset(nowMs: number): number {
-    return retainedOffset(this.state, this.#options(), nowMs, this.#group.status().level);
+  #retainedOffset(nowMs: number, expired?: number): number {
+    const { level } = this.#group.status();
+    const retained = retainedOffset(this.state, this.#options(), nowMs, level, expired);
+    return Math.min(retained, this.#placeholder.firstPendingOffset);
+  }
+
+  #isOverdue(nowMs: number): boolean {
+    return (
+      this.#quiet.isOverdue(nowMs, maxAgeMs(this.#options())) &&
+      this.#retainedOffset(nowMs, this.state.nextOffset) > this.state.startOffset
+    );
   }
 
   /** Retention waits for the metadata, unless that would keep a disk full. Compacted messages always wait. */
@@ -275,20 +319,52 @@ export class Partition {
       if (this.#placeholder.isExpired(lastStampMs)) {
         this.#placeholder.remove();
       }
-      const retained = this.#retainedOffset(lastStampMs);
-      const offset = Math.min(retained, this.#placeholder.firstPendingOffset);
+      const offset = this.#retainedOffset(lastStampMs);
       if (offset > this.state.startOffset) {
-        this.#begin(offset, () => {});
+        this.#begin(offset, () => void this.#trimOverdue(lastStampMs));
+      } else {
+        void this.#trimOverdue(lastStampMs);
       }
     });
   }
 
+  /** Deletes the expired messages that the sparse index cannot tell from later ones. Never rejects. */
+  async #trimOverdue(nowMs: number): Promise<void> {
+    if (this.#isSearching || !this.#isOverdue(nowMs)) {
+      return;
+    }
+    this.#isSearching = true;
+    try {
+      const ageMs = maxAgeMs(this.#options());
+      const held = this.#retainedOffset(nowMs, this.state.nextOffset);
+      const first = await this.#quiet.search(nowMs - ageMs, held);
+      // The settings and the jobs may have changed during the search.
+      if (
+        first !== null &&
+        this.#isLeading &&
+        !this.#compactor.isScanning &&
+        ageMs === maxAgeMs(this.#options())
+      ) {
+        const offset = this.#retainedOffset(
+          nowMs,
+          first.stampMs < nowMs - ageMs ? held : first.offset,
+        );
+        const isIndexed =
+          first.offset <= offset && (this.#group.status().level ?? 0) >= EXPIRY_LEVEL;
+        this.#begin(offset, () => {}, isIndexed ? first : null);
+      }
+    } catch (error) {
+      this.#report(error);
+    } finally {
+      this.#isSearching = false;
+    }
+  }
+
   /** The start offset is replicated, so that all replicas give consumers the same result. */
-  #begin(offset: number, succeed: () => void): void {
-    const payload = Buffer.alloc(8);
-    writeUint64(payload, 0, offset);
+  #begin(offset: number, succeed: () => void, first: OffsetIndexEntry | null = null): void {
+    const payload = encodeTrim(offset, first);
     // After a failure, the next retention check retries.
-    this.#group.propose(EntryKind.trim, payload, 0, 8, { succeed, fail: () => {} });
+    this.#group.propose(EntryKind.trim, payload, 0, payload.length, { succeed, fail: () => {} });
   }
 
   async #find(request: IncomingRequest, target: SeekTarget): Promise<void> {

@@ -7,16 +7,17 @@ const DEFAULT_HOLD_MS = 7 * 24 * 3_600_000;
 
 /**
  * The offset at which a partition may start: retention deletes expired messages up to the first unfinished job of a work queue.
- * `nowMs` is the time according to the log's timestamps, and `level` is the partition's feature level.
+ * `nowMs` is the time according to the log's timestamps, and `level` is the partition's feature level. Messages before `expired` are beyond a limit.
  */
 export function retainedOffset(
   state: PartitionState,
   options: PartitionOptions,
   nowMs: number,
   level: number = EXTENSION_LEVEL,
+  expired: number = expiredOffset(state, options, nowMs),
 ): number {
   const { startOffset, queues } = state;
-  let offset = expiredOffset(state, options, nowMs);
+  let offset = expired;
   if (offset <= startOffset) {
     return startOffset;
   }
@@ -26,6 +27,11 @@ export function retainedOffset(
     offset = Math.min(offset, firstUnfinished(queue));
   }
   return Math.max(startOffset, Math.min(offset, firstHeldOffset(state, options, nowMs)));
+}
+
+/** The age at which messages expire; Infinity if they never do. */
+export function maxAgeMs({ cleanup, retentionMs }: PartitionOptions): number {
+  return cleanup === "compact" ? Infinity : (retentionMs ?? Infinity);
 }
 
 /** How long a delayed job waits for the first worker after it is due. */

@@ -15,6 +15,8 @@ export interface TopicSource {
   all(): readonly TopicInfo[];
   /** The raft groups that coordinate consumer groups, always in the same order. */
   coordinators?(): readonly number[];
+  /** True if the metadata records that the partition with this raft group was deleted. An unknown one may just be new. @internal */
+  isDeleted?(groupId: number): boolean;
   /** The histories of the partitions that were restored or recovered, by raft group. A change makes a new map. @internal */
   histories?(): ReadonlyMap<number, Histories>;
 }

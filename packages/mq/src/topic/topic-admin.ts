@@ -13,10 +13,11 @@ import {
   retryUntil,
   whenSupported,
 } from "@dt/cluster/internal";
+import type { ByteWriter } from "@dt/codec";
 import { KvClient, type KvNode } from "@dt/kv";
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
-import { decodeSummary, type PartitionSummary } from "../command/describe.ts";
+import { decodeSummary, WITH_DISK, type PartitionSummary } from "../command/describe.ts";
 import { COMPACTION_LEVEL, MqCommand } from "../command/numbers.ts";
 import { decodeOffset, encodeOffset } from "../command/offset.ts";
 import type { QueueSummary } from "../command/work.ts";
@@ -514,9 +515,12 @@ export class TopicAdmin {
     }
   }
 
-  /** Returns the offsets and size of each partition, as reported by its leader. */
-  summaries({ groups }: TopicEntry): Promise<PartitionSummary[]> {
-    return Promise.all(groups.map((groupId) => this.#summary(groupId)));
+  /** Returns the offsets and size of each partition, as reported by its leader. `withDisk` adds `diskBytes`. */
+  summaries(
+    { groups }: TopicEntry,
+    { withDisk = false }: { readonly withDisk?: boolean } = {},
+  ): Promise<PartitionSummary[]> {
+    return Promise.all(groups.map((groupId) => this.#summary(groupId, withDisk)));
   }
 
   /**
@@ -537,8 +541,9 @@ export class TopicAdmin {
     }
   }
 
-  #summary(groupId: number): Promise<PartitionSummary> {
-    return this.#raft.call(MqCommand.describe, groupId, () => {}, null, decodeSummary, {
+  #summary(groupId: number, withDisk: boolean = false): Promise<PartitionSummary> {
+    const encode = (writer: ByteWriter): void => writer.u8(withDisk ? WITH_DISK : 0);
+    return this.#raft.call(MqCommand.describe, groupId, encode, null, decodeSummary, {
       idempotent: true,
     });
   }
@@ -588,6 +593,7 @@ export class TopicAdmin {
         entry.state === "wanted",
     );
     await this.#discard(own.map(({ groupId }) => groupId));
+    await this.#cluster.groups.forgetDeleted(listed);
   }
 
   /** Returns null if the entry has changed since `revision`. Revision 0 means that it must not exist. */

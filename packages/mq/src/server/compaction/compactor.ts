@@ -65,6 +65,8 @@ const NO_TRIM: Buffer = Buffer.alloc(8);
 
 /** One pass runs at a time in a process, which bounds their memory and disk traffic. */
 let lastPass: Promise<unknown> = Promise.resolve();
+/** Rolls take turns too, because the partitions of a topic reach their age together. */
+let lastRoll: Promise<unknown> = Promise.resolve();
 
 /** Schedules and runs the compaction of a partition on its leader. See `CompactedLog` for the design. */
 export class Compactor {
@@ -259,18 +261,27 @@ export class Compactor {
     if (this.#garbageBytes < CHECKPOINT_BYTES) {
       return;
     }
+    await this.#proposeSteps(EntryKind.checkpoint, [], term);
+    this.#garbageBytes = 0;
+  }
+
+  /** A checkpoint for retention. Its steps travel in trims, because a checkpoint entry marks the partition as compacted. */
+  roll(): Promise<void> {
+    const term = this.#term;
+    const rolled = lastRoll.then(() => this.#proposeSteps(EntryKind.trim, NO_TRIM, term));
+    // The caller reports the error.
+    lastRoll = rolled.catch(() => {});
+    return rolled;
+  }
+
+  async #proposeSteps(kind: number, prefix: Iterable<number>, term: number): Promise<void> {
     const { snapshotKeep = 0, tickMs = 0 } = this.#group.options ?? {};
     for (let at = 0; at <= snapshotKeep; at++) {
-      await this.#propose(
-        EntryKind.checkpoint,
-        Buffer.of(at === 0 ? Step.roll : Step.snapshot),
-        term,
-      );
+      await this.#propose(kind, Buffer.of(...prefix, at === 0 ? Step.roll : Step.snapshot), term);
       await this.#propose(EntryKind.trim, NO_TRIM, term);
       await this.#snapshot;
       await sleep(2 * tickMs, null, { ref: false });
     }
-    this.#garbageBytes = 0;
   }
 
   #onCheckpoint(step: number): void {
