@@ -115,6 +115,7 @@ describe("log repair", () => {
     const plan = await run(...repair);
     expect(plan.code).toBe(CliExit.failed);
     const [, sentence = ""] = /--confirm "(.+)"/u.exec(plan.stdout) ?? [];
+    expect(plan.stdout).toMatch(/^group 1 discards entries \d+ to \d+$/mu);
     expect(sentence).toMatch(/^group \d+ loses all entries from \d+ on$/u);
     expect((await run(...repair, "--confirm", "yes")).stdout).toBe(plan.stdout);
     const done = await run(...repair, "--confirm", sentence);
@@ -123,6 +124,30 @@ describe("log repair", () => {
     const { stdout } = await run("log", "dump", "alone");
     expect(stdout).toContain("its value");
     expect(stdout).not.toContain("another");
+  });
+});
+
+describe("log verify", () => {
+  it("reports a corrupt snapshot, and accepts corrupt entries that are no longer needed", async () => {
+    const group = await copy("covered");
+    const corrupt = (file: string): void => {
+      const bytes = readFileSync(file);
+      writeFileSync(
+        file,
+        bytes.fill(0, bytes.indexOf("its value"), bytes.indexOf("its value") + 1),
+      );
+    };
+    corrupt(join(only(join(group, "snapshot"), ""), "data"));
+    const found = await run("log", "verify", "covered");
+    expect(found.code).toBe(CliExit.failed);
+    expect(found.stdout).toMatch(/snapshot \S+ is corrupt/u);
+
+    const segment = only(join(await copy("obsolete"), "log"), ".log");
+    // The timestamp of the first entry.
+    writeFileSync(segment, readFileSync(segment).fill(255, 4096 + 60, 4096 + 61));
+    const accepted = await run("log", "verify", "obsolete");
+    expect(accepted.code).toBe(CliExit.ok);
+    expect(accepted.stdout).toContain("no longer needed");
   });
 });
 

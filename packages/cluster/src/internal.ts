@@ -94,3 +94,6 @@ export {
   type GroupChoice,
 } from "./recovery/cluster-plan.ts";
 export { applyClusterRecovery, finishClusterRecovery } from "./recovery/cluster-recovery.ts";
+export { span } from "./admin/group-health.ts";
+export { checkReplicas } from "./recovery/check-replicas.ts";
+export type { ReplicaFindings } from "./recovery/offline-replica.ts";

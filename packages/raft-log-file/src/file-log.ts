@@ -15,6 +15,7 @@ import {
   type ResolvedFileLogOptions,
 } from "./options.ts";
 import { firstIndexAtOrAfter } from "./read/log-reader.ts";
+import { scrubSegment } from "./read/scrub-segment.ts";
 import { DamagedLog } from "./recover/damaged-log.ts";
 import { openLog, type RecoveryReport } from "./recover/open-log.ts";
 import { removeLog } from "./recover/remove-log.ts";
@@ -56,6 +57,9 @@ export class FileLog implements RaftLog {
   #damaged: DamagedLog | null = null;
   #repairing: Promise<LogState> | null = null;
   #lostEnd: LostEnd | null = null;
+  #skippedIndex = 0;
+  /** See `RaftLog.skippedDamage`. @internal */
+  skippedDamage: readonly DamagedRange[] = [];
   /** The group's incarnation. Undefined accepts the stored one. */
   #incarnation: number | undefined;
 
@@ -118,6 +122,38 @@ export class FileLog implements RaftLog {
     }
     this.#repairing = this.#repair(this.#damaged, batches);
     return this.#repairing;
+  }
+
+  /** See `RaftLog.skipDamage`. @internal */
+  skipDamage(range: DamagedRange): Promise<LogState> {
+    this.#damaged?.skip(range);
+    this.#skippedIndex = Math.max(this.#skippedIndex, range.lastIndex);
+    return this.repair([]);
+  }
+
+  /** See `RaftLog.scrub`. @internal */
+  async *scrub(firstIndex: number, lastIndex: number): AsyncGenerator<number | DamagedRange> {
+    const parts = this.#parts;
+    for (const segment of parts?.segments.all ?? []) {
+      const isLive = (): boolean =>
+        this.#closing === null && parts?.segments.all.includes(segment) === true;
+      const isWanted = segment.nextIndex > firstIndex && segment.header.firstIndex <= lastIndex;
+      if (parts !== null && isWanted && isLive()) {
+        for await (const found of scrubSegment(this.#fileSystem, parts, segment, isLive)) {
+          yield typeof found === "number" ? found : rangeOf(found);
+        }
+      }
+    }
+  }
+
+  /** See `RaftLog.reportAtOpen`. @internal */
+  reportAtOpen({ firstIndex }: DamagedRange): void {
+    const segment = this.#parts?.segments.holding(firstIndex);
+    if (segment?.isCorrupt === false && this.#closing === null) {
+      segment.isCorrupt = true;
+      segment.isHinted = false;
+      this.#parts?.hints.remove(segment);
+    }
   }
 
   /** See `RaftLog.cutDamage`. Also rejects with the errors of `open`. */
@@ -236,7 +272,9 @@ export class FileLog implements RaftLog {
     try {
       const identity = { groupId, storeId };
       const isBundled = (await readBundled(this.#fileSystem, directory)) !== null;
-      const known = { isOnly, isComplete: !isBundled && !this.isIncomplete() };
+      const last = this.#lostEnd === null ? this.#parts?.segments.last : undefined;
+      const end = last && { index: last.nextIndex - 1, term: last.lastTerm };
+      const known = { isOnly, end, isComplete: !isBundled && !this.isIncomplete() };
       await removeLog(this.#fileSystem, directory, identity, this.#options, known);
       this.#journal?.forget(groupId);
       if (isBundled) {
@@ -255,12 +293,17 @@ export class FileLog implements RaftLog {
     }
     const identity: LogIdentity = { groupId, storeId };
     const fileSystem = this.#fileSystem;
-    const use = { journalLife: this.#journal?.life ?? 0, incarnation: this.#incarnation };
+    const use = {
+      journalLife: this.#journal?.life ?? 0,
+      incarnation: this.#incarnation,
+      skippedIndex: this.#skippedIndex,
+    };
     await importBundledFile(fileSystem, directory, identity);
     const opened = await openLog(fileSystem, directory, identity, this.#options, use);
     const mark = await readMark(fileSystem, directory);
     this.#lostEnd = mark === null ? null : { file: mark.file, offset: mark.offset };
     this.#recovery = opened.report;
+    this.skippedDamage = opened.skipped.map(rangeOf);
     if (opened.damaged.length > 0) {
       this.#damaged = new DamagedLog(fileSystem, opened, this.#options.readerFiles);
       return this.#stateOf(opened.status, this.#damaged.segments, opened.damaged);

@@ -1,5 +1,11 @@
 // For the other packages of this repository. These names can change in any release.
-export { openReadOnly, requireIdentity, type ReadOnlyView } from "./inspect/read-only-view.ts";
+export {
+  openInMemory,
+  openReadOnly,
+  removeHints,
+  requireIdentity,
+  type ReadOnlyView,
+} from "./inspect/read-only-view.ts";
 export { restoreStatus } from "./inspect/restore-status.ts";
 export { isOutOfFiles } from "./log-error.ts";
 export { startHistory } from "./inspect/start-history.ts";

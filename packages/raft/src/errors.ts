@@ -107,6 +107,11 @@ export type RaftFault =
       readonly answers: readonly string[];
     }
   /**
+   * A replica cannot read all that its group retains. For a topic, the message names the offsets.
+   * Remedy: None if another replica is complete. Otherwise restore a backup, or accept the loss as the message says.
+   */
+  | { readonly code: "DT_RAFT_INCOMPLETE"; readonly groupId: number; readonly reason: string }
+  /**
    * The state machine threw or returned an invalid result. The group has stopped and applies no further
    * entries. The request may have been executed.
    * Remedy: Fix it. Otherwise it fails again at the same index.
@@ -396,6 +401,8 @@ function describe(fault: RaftFault): string {
       return `node ${fault.peerId} reports that the cluster was recovered without node ${fault.nodeId} at ${new Date(fault.startMs).toISOString()}; add this machine with a new id and an empty data directory`;
     case "DT_RAFT_LOG_FAILED":
       return `the log of group ${fault.groupId} failed; the group is stopped`;
+    case "DT_RAFT_INCOMPLETE":
+      return `the replica of group ${fault.groupId} lacks ${fault.reason}`;
     case "DT_RAFT_LOG_DAMAGED":
       return (
         `entries ${fault.firstIndex} to ${fault.lastIndex} of group ${fault.groupId}, after term ${fault.term}, ` +

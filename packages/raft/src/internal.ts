@@ -9,3 +9,6 @@ export {
   startsHistory,
   type HistoryStart,
 } from "./core/history.ts";
+export { firstIntact } from "./log/snapshot-store.ts";
+export { continues, isIntactAt } from "./node/recovery/recover-state.ts";
+export { Lack, lackOf } from "./node/recovery/replica-integrity.ts";

@@ -7,6 +7,7 @@ import {
   formatAddress,
   NO_GROUP,
   problemsOf,
+  span,
   warningsOf,
   type NodeReport,
 } from "@dt/cluster/internal";
@@ -60,7 +61,10 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   const differences = reports.flatMap((report) => report.differences);
   const sick = reports.flatMap(({ nodeId, groups }) =>
     groups
-      .filter(({ phase, divergedIndex }) => phase === "failed" || divergedIndex !== undefined)
+      .filter(
+        ({ phase, code, divergedIndex }) =>
+          phase === "failed" || code === "DT_RAFT_INCOMPLETE" || divergedIndex !== undefined,
+      )
       .map((group) => ({ ...group, nodeId })),
   );
   const problems = [...Map.groupBy(sick, ({ groupId }) => groupId)].flatMap(([groupId, replicas]) =>
@@ -71,6 +75,9 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   const all = layout?.reports ?? reports;
   const warnings = warningsOf(all, layout?.down ?? []);
   const failedRollouts = failedRolloutsOf(all);
+  const scrubs = all.flatMap(({ nodeId, health }) =>
+    health?.scrubAgeMs === undefined ? [] : { nodeId, ageMs: health.scrubAgeMs },
+  );
   const { stdout, stderr } = context.terminal;
   const isJson = options.output === "json";
   const text = isJson
@@ -81,6 +88,7 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
         ...(problems.length > 0 && { problems }),
         ...(warnings.length > 0 && { warnings }),
         ...(failedRollouts.length > 0 && { failedRollouts }),
+        ...(scrubs.length > 0 && { scrubs }),
         underReplicated,
         weakParts,
       })
@@ -104,6 +112,10 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   }
   if (!isJson && layout !== null && weakParts.length > 0) {
     await print(stdout, formatWeakParts(weakParts, layout.nodes.size));
+  }
+  if (!isJson && scrubs.length > 0) {
+    const ages = scrubs.map(({ nodeId, ageMs }) => `${span(ageMs)} ago on node ${nodeId}`);
+    await print(stdout, `last full scrub: ${ages.join(", ")}\n`);
   }
   if (view.leader === null) {
     const reachable = view.nodes.filter((node) => node.isReachable).length;

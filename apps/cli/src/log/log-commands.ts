@@ -31,7 +31,7 @@ export function registerLogCommands(program: Command, context: CliContext): void
   log
     .command("verify")
     .description(
-      "check every entry, and compare the logs of several nodes; exits with 1 on a problem",
+      "check entries, snapshots and retained messages, and compare the logs of several nodes; exits with 1 on a problem",
     )
     .argument("<dir...>", "data directories, such as .dt-data/node-*")
     .addOption(outputOption())

@@ -47,6 +47,12 @@ export function describePlan({ groups, gone, offsets, otherSurvivors }: Recovery
         `FIRST print the plan on ${nodes(otherSurvivors)}: a group that was moving may have a replica that the cluster metadata does not name. If that node has a usable replica of group ${restarted.join(", ")}, use --except here, and --group there unless its row is "unchanged"`,
       restarted.length > 0 &&
         `${otherSurvivors.length > 0 ? "otherwise " : ""}no survivor has a usable replica of group ${restarted.join(", ")}: ALL ITS DATA IS LOST. Write the data again, or use dt backup restore instead of this command. --except ID leaves such a group unavailable`,
+      ...groups.map(
+        ({ groupId, action }) =>
+          action.kind === "force" &&
+          action.discards !== undefined &&
+          `group ${groupId} discards ${action.discards.join("; ")}`,
+      ),
       ...offsets.problems,
       ...offsets.rewinds.map(
         (each) =>

@@ -1,4 +1,5 @@
-import { dropCorruptEntries } from "@dt/cluster/internal";
+import { checkReplicas, dropCorruptEntries, type ReplicaFindings } from "@dt/cluster/internal";
+import { offlineQueue } from "@dt/mq/broker";
 import { planRepair, repairLogs, type LogRepair, type RepairReport } from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
@@ -34,27 +35,47 @@ export async function repairDirectory(
       repair(directory, fileSystem, onProgress),
     );
   let report = await runRepair(options.yes ? repairLogs : planRepair);
-  const loss = options.keepWhole ? lossOf(report.groups) : "";
+  let findings = await findingsOf(directory, report);
+  const corrupt = report.groups
+    .map((group) => {
+      const { drop } = findings.get(group.groupId) ?? {};
+      const { firstIndex = 0, discards = ["the corrupt entries and all later ones"] } = drop ?? {};
+      return {
+        ...group,
+        discards,
+        damaged: group.damaged.filter(({ lastIndex }) => drop !== null && lastIndex >= firstIndex),
+      };
+    })
+    .filter(({ damaged }) => damaged.length > 0);
+  const loss = options.keepWhole ? lossOf(corrupt) : "";
   const isCut = loss !== "" && options.confirm === loss;
   let dropped: string | null = null;
   if (isCut) {
     // It removes the index hints that would hide the damage from the next open.
     await runRepair(repairLogs);
-    const corrupt = report.groups.filter(({ damaged }) => damaged.length > 0);
     dropped = await dropCorruptEntries(
       directory,
       corrupt.map(({ groupId }) => groupId),
+      (groupId) => findings.get(groupId)?.drop?.retainedIndex ?? 0,
     );
     report = await runRepair(planRepair);
+    findings = await findingsOf(directory, report);
   }
   const isUntouched = !options.yes && (report.hasJournal || report.groups.some(needsWork));
   const isDamaged = report.groups.some(
-    ({ damaged, refusal }) => damaged.length > 0 || refusal !== null,
+    ({ groupId, damaged, refusal }) =>
+      (damaged.length > 0 && findings.get(groupId)?.isDamageObsolete !== true) || refusal !== null,
   );
   if (options.output === "json") {
     await print(stdout, formatJson({ isDone: options.yes, ...report }));
   } else {
-    await print(stdout, describe(report.groups, report.hasJournal, options.yes));
+    await print(stdout, describe(report, findings, options.yes));
+    for (const { groupId, discards } of options.keepWhole ? corrupt : []) {
+      await print(
+        stdout,
+        `group ${groupId} discards ${discards.join("; ") || "no stored entry"}\n`,
+      );
+    }
     if (isUntouched) {
       await print(stdout, "nothing was changed; pass --yes to repair\n");
     }
@@ -72,18 +93,30 @@ export async function repairDirectory(
   }
 }
 
+async function findingsOf(
+  directory: string,
+  { groups }: RepairReport,
+): Promise<Map<number, ReplicaFindings>> {
+  const ids = groups.flatMap(({ groupId, damaged }) => (damaged.length > 0 ? groupId : []));
+  return ids.length === 0 ? new Map() : checkReplicas(directory, ids, { queue: offlineQueue });
+}
+
 function needsWork({ tornBytes, leftovers }: LogRepair): boolean {
   return tornBytes > 0 || leftovers.length > 0;
 }
 
-function describe(groups: readonly LogRepair[], hasJournal: boolean, isDone: boolean): string {
+function describe(
+  { groups, hasJournal }: RepairReport,
+  findings: ReadonlyMap<number, ReplicaFindings>,
+  isDone: boolean,
+): string {
   const table = formatTable(
     ["group", "torn bytes", "leftovers", "state"],
     groups.map((group) => [
       group.groupId,
       group.tornBytes,
       group.leftovers.length,
-      stateOf(group, isDone),
+      stateOf(group, findings.get(group.groupId), isDone),
     ]),
   );
   const journal = isDone
@@ -92,7 +125,7 @@ function describe(groups: readonly LogRepair[], hasJournal: boolean, isDone: boo
   return hasJournal ? `${table}${journal}\n` : table;
 }
 
-function stateOf(group: LogRepair, isDone: boolean): string {
+function stateOf(group: LogRepair, found: ReplicaFindings | undefined, isDone: boolean): string {
   const { damaged, refusal } = group;
   if (refusal !== null) {
     return refusal.code === "DT_LOG_CORRUPT"
@@ -105,7 +138,11 @@ function stateOf(group: LogRepair, isDone: boolean): string {
         ? `${firstIndex} and later`
         : `${firstIndex}-${lastIndex}`,
     );
-    return `entries ${ranges.join(", ")} are corrupt: the node fetches them from its peers at startup; if no other member has them, see --keep-whole`;
+    const outlook =
+      found?.isDamageObsolete === true
+        ? "they are no longer needed, and the node starts without them"
+        : `the node fetches them from its peers at startup; if no other member has them, ${found?.canStart === true ? "it starts without them, which loses less than --keep-whole" : "see --keep-whole"}`;
+    return `entries ${ranges.join(", ")} are corrupt: ${outlook}`;
   }
   return needsWork(group) ? (isDone ? "repaired" : "needs repair") : "good";
 }
@@ -116,7 +153,6 @@ function stateOf(group: LogRepair, isDone: boolean): string {
  */
 function lossOf(groups: readonly LogRepair[]): string {
   return groups
-    .filter(({ damaged }) => damaged.length > 0)
     .map(
       ({ groupId, damaged }) =>
         `group ${groupId} loses all entries from ${damaged[0]?.firstIndex} on`,

@@ -103,6 +103,7 @@ function complete(
     logLevel: log.level,
     stopTimeoutMs: stop.timeoutMs,
     compareEveryMs: compare.everySeconds * 1000,
+    scrubBytesPerSecond: raw.scrub.bytesPerSecond,
     auditRetentionMs: raw.audit.retentionDays * 86_400_000,
     reloadEveryMs: raw.reload.everySeconds * 1000,
     memoryBudgetBytes: raw.memory.budgetBytes,

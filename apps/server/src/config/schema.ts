@@ -347,6 +347,15 @@ export const SECTIONS = {
         .describe("The interval between consistency checks of the replicas; 0 disables them."),
     })
     .prefault({}),
+  scrub: z
+    .strictObject({
+      bytesPerSecond: integer(0, 2 ** 30)
+        .default(4 << 20)
+        .describe(
+          "The rate at which logs and snapshots are checked for corruption in the background; 0 disables it.",
+        ),
+    })
+    .prefault({}),
   audit: z
     .strictObject({
       retentionDays: integer(0, 3650)

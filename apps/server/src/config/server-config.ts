@@ -56,6 +56,8 @@ export interface ServerConfig extends NodeLabels {
   readonly stopTimeoutMs: number;
   /** Interval of the replica consistency check. 0 disables it. */
   readonly compareEveryMs: number;
+  /** The rate of the background check for corruption. 0 disables it. */
+  readonly scrubBytesPerSecond?: number | undefined;
   /** How long the audit trail keeps a record. If it is omitted or 0, nothing is recorded. */
   readonly auditRetentionMs?: number | undefined;
   /** Interval of the check for changed certificates, users and tokens. If it is omitted or 0, only SIGHUP reloads them. */

@@ -119,6 +119,11 @@ export const METRICS = {
       "Members without a connection because one side rejects the other.",
     ),
     define(
+      "dt_raft_incomplete_replicas",
+      "gauge",
+      "Replicas on this node that lack retained entries or a snapshot before them.",
+    ),
+    define(
       "dt_raft_replica_diverged",
       "gauge",
       "1 if the digest of this replica differs from the majority's. Only for state machines with a digest.",
@@ -174,6 +179,11 @@ export const METRICS = {
       "dt_cluster_last_backup_timestamp_seconds",
       "gauge",
       "When the last backup of the running cluster was completed, in Unix time. 0 if there is none.",
+    ),
+    define(
+      "dt_cluster_last_scrub_timestamp_seconds",
+      "gauge",
+      "When this node last completed a check of all its logs and snapshots, in Unix time. 0 if it has not since its start.",
     ),
     define(
       "dt_cluster_groups_at_risk",

@@ -188,7 +188,11 @@ export class GroupReconciler {
           incarnation: entry?.incarnation ?? 0,
           phase: replica.phase(this.#stepOf(replica, entries.get(groupId) ?? null).kind),
           // Only the current leader reports on the membership change.
-          problem: failure?.error ?? problem ?? (replica.isLeading ? replica.changeProblem : null),
+          problem:
+            failure?.error ??
+            problem ??
+            replica.group?.incomplete ??
+            (replica.isLeading ? replica.changeProblem : null),
           voters: replica.group === null ? [] : replicasOf(replica.group.configuration),
           leaderId: replica.group?.leader()?.nodeId ?? 0,
           status: replica.group?.status() ?? null,

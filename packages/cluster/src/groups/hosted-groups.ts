@@ -96,6 +96,9 @@ export class HostedGroups {
     const opened = isReused ? before : this.#callKind(groupId, entry);
     try {
       const group = await this.#addGroup(groupId, entry, opened.parts, start, events);
+      if (!("store" in opened.parts.stateMachine) || canClose(opened)) {
+        group.allowRestarts();
+      }
       opened.failedStarts = 0;
       opened.hasStarted = true;
       return group;

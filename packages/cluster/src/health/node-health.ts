@@ -8,6 +8,7 @@ import type { LocalMetadata } from "../metadata/local-metadata.ts";
 import type { NodeClient } from "../node/node-client.ts";
 import { lastBackupMs } from "./last-backup.ts";
 import type { MemberWatch } from "./member-watch.ts";
+import type { Scrubber } from "./scrubber.ts";
 
 const RESPONSE_MS = 1000;
 
@@ -17,6 +18,7 @@ interface HealthParts {
   readonly metadata: LocalMetadata;
   readonly members: MemberWatch;
   readonly client: NodeClient;
+  readonly scrubber: Scrubber;
 }
 
 /** The health of the cluster as one node sees it. Nothing here needs a quorum. */
@@ -37,11 +39,16 @@ export class NodeHealth {
     return lastBackupMs(this.#parts.stateMachine);
   }
 
+  get lastScrubMs(): number {
+    return this.#parts.scrubber.completedMs;
+  }
+
   report(): ReportedHealth {
     const { group, stateMachine, members } = this.#parts;
     const namespaces = group.isLeader ? [...localNamespaces(stateMachine.tree)] : [];
     return {
       unreachable: members.peers.flatMap(({ nodeId, isReachable }) => (isReachable ? [] : nodeId)),
+      ...(this.lastScrubMs > 0 && { scrubAgeMs: Math.max(0, Date.now() - this.lastScrubMs) }),
       clockAheadMs: members.aheadMs,
       leaderlessMs: group.status().leaderlessMs,
       failedRollouts: namespaces.flatMap(({ namespace, hasFailed }) =>

@@ -67,6 +67,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly rpc?: Omit<ServerOptions, "tls" | "auth" | "authorize"> | undefined;
   /** Milliseconds between two comparisons of the key-value replicas. 0 disables them. Default: 600,000. */
   readonly compareEveryMs?: number | undefined;
+  /** The rate at which logs and snapshots are checked for corruption in the background. 0 disables it. Default: 4 MiB. */
+  readonly scrubBytesPerSecond?: number | undefined;
   /** How long the audit trail keeps a record, in milliseconds. Equal on all nodes. Default 0: nothing is recorded. */
   readonly auditRetentionMs?: number | undefined;
   /** The names of the other client ports of this process. `dt cluster status` reports a port that few nodes serve. Default: none. */

@@ -39,6 +39,7 @@ import { GroupRecords } from "../groups/group-records.ts";
 import { HostedGroups } from "../groups/hosted-groups.ts";
 import { MemberWatch } from "../health/member-watch.ts";
 import { NodeHealth } from "../health/node-health.ts";
+import { Scrubber } from "../health/scrubber.ts";
 import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -69,6 +70,7 @@ import { addReportService } from "./report-service.ts";
 /** How long startup waits for the groups to open before the node listens. */
 const OPENING_MS = 5000;
 const COMPARE_EVERY_MS = 600_000;
+const SCRUB_BYTES_PER_SECOND = 4 << 20;
 
 const SILENT: NodeLogger = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -175,6 +177,7 @@ function resolve(options: NodeOptions<unknown>) {
     ports: options.ports ?? [],
     auditRetentionMs: options.auditRetentionMs ?? 0,
     compareEveryMs: options.compareEveryMs ?? COMPARE_EVERY_MS,
+    scrubBytesPerSecond: options.scrubBytesPerSecond ?? SCRUB_BYTES_PER_SECOND,
     onFailed:
       options.onFailed ??
       ((error: Error) => logger.error({ error, detail: error.message }, "the config group failed")),
@@ -189,6 +192,7 @@ class NodeHost {
   readonly #space: DiskGuard;
   readonly #members = new MemberWatch();
   #reconciler: GroupReconciler | null = null;
+  #scrubber: Scrubber | null = null;
   #hosted: HostedGroups | null = null;
   #metadata: LocalMetadata | null = null;
   #announcer: Announcer | null = null;
@@ -352,7 +356,9 @@ class NodeHost {
       logger,
     });
     this.#announcer = announcer;
+    this.#scrubber = new Scrubber(raft, this.#settings.scrubBytesPerSecond, groupsLogger);
     const health = new NodeHealth({
+      scrubber: this.#scrubber,
       group,
       stateMachine,
       metadata: source,
@@ -456,6 +462,7 @@ class NodeHost {
     this.#members.close();
     check.close();
     await this.#space.close();
+    await this.#scrubber?.close();
     // Other nodes take over leadership first, so that no client waits for an election.
     await raft.handOver();
     try {

@@ -55,11 +55,16 @@ export async function applyRecovery(
 export function dropCorruptEntries(
   dataDir: string,
   groupIds: readonly number[],
+  retainedIndexOf: (groupId: number) => number = () => 0,
 ): Promise<string | null> {
   return change(dataDir, async (data, dropped) => {
     const records = await new GroupRecords(data, nodeFileSystem).read();
     for (const groupId of groupIds) {
-      const group = { groupId, entry: records.get(groupId)?.entry ?? null };
+      const group = {
+        groupId,
+        entry: records.get(groupId)?.entry ?? null,
+        retainedIndex: retainedIndexOf(groupId),
+      };
       // First, because an interrupted run may leave a log that no longer shows its loss.
       await startHistory(data, groupId);
       await OfflineReplica.use(data, group, null, (replica) => replica.dropDamage(dropped));
@@ -82,7 +87,7 @@ async function change(
 async function recoverGroup(
   data: DataDirectory,
   plan: RecoveryPlan,
-  { groupId, action, entry, nextEntry, began, problem }: GroupPlan,
+  { groupId, action, entry, nextEntry, began, problem, retainedIndex = 0 }: GroupPlan,
   dropped: DroppedFiles,
 ): Promise<void> {
   const isReplaced = action.kind === "restart" || action.kind === "elsewhere";
@@ -104,7 +109,7 @@ async function recoverGroup(
   if (members !== undefined) {
     await restoreStatus({ data, fileSystem: nodeFileSystem }, groupId, entry?.incarnation);
     const stored = action.kind === "force" ? action.stored : null;
-    await OfflineReplica.use(data, { groupId, entry }, stored, async (replica) => {
+    await OfflineReplica.use(data, { groupId, entry, retainedIndex }, stored, async (replica) => {
       const state = await replica.dropDamage(dropped);
       const { level = 0 }: RaftLog = replica.log;
       await forceMembers(

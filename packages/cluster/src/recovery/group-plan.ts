@@ -19,6 +19,8 @@ export type GroupAction =
       readonly term: number;
       /** The last index before corrupt entries are dropped. Null for an intact log. */
       readonly foundIndex: number | null;
+      /** The entries and snapshots that the recovery discards. Absent if there are none. */
+      readonly discards?: readonly string[];
       /** The position of the state machine's store. @internal */
       readonly stored: SnapshotMeta | null;
     }
@@ -39,6 +41,8 @@ export interface GroupPlan {
   readonly nextEntry: GroupEntry | null;
   /** The initial members in the record of the local replica; null without a usable replica. @internal */
   readonly began: readonly Member[] | null;
+  /** Corruption before this entry costs nothing if a snapshot covers it. @internal */
+  readonly retainedIndex?: number;
   /** Why the local replica is unusable. Null if it is usable or does not exist. */
   readonly problem: string | null;
 }

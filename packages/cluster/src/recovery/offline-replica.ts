@@ -1,7 +1,6 @@
 import { basename, dirname, sep } from "node:path";
 import { settled } from "@dt/codec/internal";
 import {
-  isSnapshotDamaged,
   RaftError,
   type StateMachine,
   type ConfigEntry,
@@ -11,7 +10,16 @@ import {
 } from "@dt/raft";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
 import type { ReadOnlyView } from "@dt/raft-log-file/internal";
-import { canReplay, loadStore, replayLog } from "@dt/raft/internal";
+import {
+  canReplay,
+  continues,
+  firstIntact,
+  isIntactAt,
+  Lack,
+  lackOf,
+  loadStore,
+  replayLog,
+} from "@dt/raft/internal";
 import { backupParts, entriesOf } from "../backup/backup-service.ts";
 import type { BackupPart } from "../gen/backup.ts";
 import { STATE_FOLDER } from "../groups/replica-directory.ts";
@@ -57,6 +65,24 @@ export interface ReplicaBackup {
   readonly stateMachine?: StateMachine;
 }
 
+/** What a check has found beyond the integrity of a replica's log. */
+export interface ReplicaFindings {
+  /** Corrupt snapshots, and what is missing of the retained range. */
+  readonly problems: readonly string[];
+  /** Why the check could not finish. */
+  readonly unchecked?: string;
+  /** The log is corrupt only where the replica no longer needs it. */
+  readonly isDamageObsolete?: boolean;
+  /** A snapshot covers all corruption. */
+  readonly canStart?: boolean;
+  /** What `dropDamage` does with the log; null if nothing. */
+  readonly drop?: {
+    readonly firstIndex: number;
+    readonly retainedIndex: number;
+    readonly discards: readonly string[];
+  } | null;
+}
+
 /** The log and the snapshots of one group on a stopped node, and what remains of them without help from a peer. */
 export class OfflineReplica {
   readonly nodeId: number;
@@ -67,8 +93,6 @@ export class OfflineReplica {
   readonly end: Position;
   /** False if the replica lost entries after `end` that it may have acknowledged. */
   readonly isEndKnown: boolean;
-  /** Entries are corrupt, or may be missing at the end. */
-  readonly isDamaged: boolean;
   readonly #data: DataDirectory;
   readonly #groupId: number;
   #snapshots: FileSnapshotStore;
@@ -95,7 +119,6 @@ export class OfflineReplica {
     const [last, [newest = last]] = [this.positionAt(state.lastIndex), snapshots.finished];
     this.end = compare(newest, last) > 0 ? newest : last;
     this.isEndKnown = log.lostEnd === null && compare(this.end, state.removedEnd ?? this.end) >= 0;
-    this.isDamaged = (state.damaged ?? []).length > 0 || log.lostEnd !== null;
   }
 
   /** `entry` is null for a group that no cluster metadata describes. Rejects with the errors of the log and the snapshots. */
@@ -124,11 +147,12 @@ export class OfflineReplica {
    */
   static async use<T>(
     data: DataDirectory,
-    { groupId, entry }: Pick<GroupPlan, "groupId" | "entry">,
+    { groupId, entry, retainedIndex = 0 }: Pick<GroupPlan, "groupId" | "entry" | "retainedIndex">,
     stored: SnapshotMeta | null,
     work: (replica: OfflineReplica) => T | Promise<T>,
   ): Promise<T> {
     await using replica = await OfflineReplica.open(data, groupId, entry);
+    await replica.#skipBefore(retainedIndex);
     if (!(await replica.#examine(entry?.kind === PARTITION_KIND, stored))) {
       const { firstIndex } = replica.state;
       throw new RaftError({ code: "DT_RAFT_SNAPSHOT_MISSING", groupId, firstIndex });
@@ -139,7 +163,7 @@ export class OfflineReplica {
   /** Applies the entries that a recovery keeps to a new state machine, and returns it. Rejects as `use` and `replayLog`. */
   static async replay<S extends StateMachine>(
     { data }: ReadOnlyView,
-    group: Pick<GroupPlan, "groupId" | "entry">,
+    group: Pick<GroupPlan, "groupId" | "entry" | "retainedIndex">,
     stateMachine: S,
   ): Promise<S> {
     await OfflineReplica.use(data, group, null, (replica) => replica.dropDamage(null));
@@ -189,6 +213,103 @@ export class OfflineReplica {
     await Promise.all([this.log.close(), this.#snapshots.close()]);
   }
 
+  /** The data directory must be a read-only view. */
+  async check(entry: GroupEntry | null, stateMachine?: StateMachine): Promise<ReplicaFindings> {
+    const { damaged = [], firstIndex, lastIndex, heardCommit } = this.state;
+    const problems = this.#snapshots.damaged.map((path) => `snapshot ${basename(path)} is corrupt`);
+    const intact: number[] = [];
+    for (const meta of this.#snapshots.finished) {
+      if ((await firstIntact(this.#snapshots, [meta])) === null) {
+        problems.push(`snapshot ${meta.id} is corrupt`);
+      } else {
+        intact.push(meta.index);
+      }
+    }
+    const gapEnd = damaged.at(-1)?.lastIndex ?? 0;
+    const readableIndex = Math.max(firstIndex, gapEnd + 1);
+    const canStart = this.log.lostEnd === null && gapEnd <= (await this.#coveredIndex(Infinity));
+    // A state machine of an unknown kind may retain entries.
+    const retained =
+      entry === null ? Infinity : readableIndex === 1 ? 1 : await this.retainedIndex(stateMachine);
+    const lack = lackOf(retained, readableIndex, [...intact, lastIndex]);
+    // A replica that was catching up does not know yet what has been deleted.
+    if (retained > 0 && lack !== Lack.nothing && lastIndex >= (heardCommit?.index ?? 0)) {
+      const gap = damaged.find((range) => range.lastIndex >= retained);
+      const from = firstIndex > retained ? retained : (gap?.firstIndex ?? retained);
+      const loss = canStart ? stateMachine?.describeLoss?.(from, readableIndex - 1) : undefined;
+      const what =
+        lack === Lack.entries
+          ? (loss?.what ?? "retained entries")
+          : "a snapshot before its retained entries";
+      problems.push(`the replica lacks ${what}`);
+    }
+    if (!this.isDamaged) {
+      return { problems };
+    }
+    await this.#skipBefore(retained);
+    await this.#examine(entry?.kind === PARTITION_KIND, null);
+    const drop = this.isDamaged
+      ? {
+          retainedIndex: retained,
+          discards: this.discards,
+          firstIndex: this.state.damaged?.[0]?.firstIndex ?? lastIndex + 1,
+        }
+      : null;
+    return { problems, canStart, isDamageObsolete: canStart && gapEnd < retained, drop };
+  }
+
+  /** The first entry that a new state machine retains after the intact entries; 0 if unknown. The data directory must be a read-only view. */
+  async retainedIndex(stateMachine: StateMachine | undefined): Promise<number> {
+    if (stateMachine?.firstRetainedIndex === undefined) {
+      return stateMachine === undefined ? 0 : Infinity;
+    }
+    const before = this.#snapshots.finished;
+    // A replay from a snapshot that the log does not continue would reset the log.
+    const canRun =
+      canReplay(stateMachine) && (before[0] === undefined || continues(this.state, before[0]));
+    // A state that cannot be replayed must not prevent a recovery, which then assumes that every entry is retained.
+    const replayed = canRun ? await this.#replay(stateMachine, true).catch(() => null) : null;
+    return replayed === null ? 0 : stateMachine.firstRetainedIndex();
+  }
+
+  /** The newest intact snapshot before `endIndex` from which a corrupt log continues; 0 for none. */
+  async #coveredIndex(endIndex: number): Promise<number> {
+    const usable = this.#snapshots.finished.filter(
+      (meta) => this.isDamaged && meta.index < endIndex && isIntactAt(this.state, meta),
+    );
+    return (await firstIntact(this.#snapshots, usable))?.index ?? 0;
+  }
+
+  /** Leaves the corrupt ranges before the retained entries, as a start does. A log that retains nothing is reset instead. */
+  async #skipBefore(retainedIndex: number): Promise<void> {
+    const { damaged = [] } = retainedIndex === Infinity ? {} : this.state;
+    const needed = damaged.find(({ lastIndex }) => lastIndex >= retainedIndex);
+    const covered = await this.#coveredIndex(needed?.firstIndex ?? Infinity);
+    for (const range of damaged.filter(({ lastIndex }) => lastIndex < covered)) {
+      this.state = await this.log.skipDamage(range);
+    }
+  }
+
+  /** Entries are corrupt, or may be missing at the end. */
+  get isDamaged(): boolean {
+    return (this.state.damaged ?? []).length > 0 || this.log.lostEnd !== null;
+  }
+
+  /** Names all that `dropDamage` discards. */
+  get discards(): string[] {
+    const { firstIndex, lastIndex } = this.state;
+    const kept = this.#lastKeptIndex;
+    return [
+      ...(this.#needsReset
+        ? [`entries ${firstIndex} to ${this.#base?.index}, which a snapshot replaces`]
+        : []),
+      ...(kept < lastIndex ? [`entries ${kept + 1} to ${lastIndex}`] : []),
+      ...this.#snapshots.finished
+        .filter(({ index }) => index > kept)
+        .map(({ id }) => `snapshot ${id}`),
+    ];
+  }
+
   /** The last entry that remains after `dropDamage`. */
   get lastKeptIndex(): number {
     return this.#lastKeptIndex;
@@ -232,17 +353,20 @@ export class OfflineReplica {
     return { ...cut, hardState, lastIndex, lastChain };
   }
 
-  async #replay(stateMachine: StateMachine): Promise<SnapshotMeta | null> {
+  async #replay(stateMachine: StateMachine, isTrial = false): Promise<SnapshotMeta | null> {
     await this.#snapshots.close();
     const { log, state } = this;
     this.#snapshots = this.#data.snapshots(this.#groupId);
-    return replayLog({
-      groupId: this.#groupId,
-      log,
-      state,
-      snapshots: this.#snapshots,
-      stateMachine,
-    });
+    return replayLog(
+      {
+        groupId: this.#groupId,
+        log,
+        state,
+        snapshots: this.#snapshots,
+        stateMachine,
+      },
+      isTrial,
+    );
   }
 
   /** Entries that cannot be replayed here are saved as they are, and the restored group applies them. */
@@ -291,10 +415,13 @@ export class OfflineReplica {
     const keepsStart = isPartition && this.isDamaged;
     if (keepsStart) {
       const end = this.#lastIntactAfter(0);
-      this.#base = await this.#firstIntact(candidates.filter(({ index }) => index <= end));
+      this.#base = await firstIntact(
+        this.#snapshots,
+        candidates.filter(({ index }) => index <= end),
+      );
     }
     if (!keepsStart || firstIndex > 1) {
-      this.#base ??= await this.#firstIntact(candidates);
+      this.#base ??= await firstIntact(this.#snapshots, candidates);
     }
     if (stored !== null && stored.index >= (this.#base?.index ?? prevIndex)) {
       this.#base = stored;
@@ -319,27 +446,6 @@ export class OfflineReplica {
   #lastIntactAfter(index: number): number {
     const range = this.state.damaged?.find(({ lastIndex }) => lastIndex > index);
     return range === undefined ? this.state.lastIndex : range.firstIndex - 1;
-  }
-
-  async #firstIntact(metas: readonly SnapshotMeta[]): Promise<SnapshotMeta | null> {
-    for (const meta of metas) {
-      try {
-        const reader = await this.#snapshots.read(meta.id);
-        try {
-          for (let at = 0; at < meta.byteLength; at += READ_BYTES) {
-            await reader.read(at, READ_BYTES);
-          }
-        } finally {
-          await reader.close();
-        }
-        return meta;
-      } catch (error) {
-        if (!isSnapshotDamaged(error)) {
-          throw error;
-        }
-      }
-    }
-    return null;
   }
 
   #saveMethod(file: string, dropsSnapshots: boolean): SaveMethod {

@@ -95,6 +95,8 @@ class Planner {
   readonly #nodeId: number;
   readonly #gone = new Set<number>();
   readonly #removed = new Set<number>();
+  /** Only for the groups with corrupt logs. */
+  readonly #retained = new Map<number, { retainedIndex: number }>();
   #metadata: ClusterMetadata | null = null;
 
   constructor(view: ReadOnlyView, request: RecoveryOptions, records: Records, stored: number[]) {
@@ -147,7 +149,11 @@ class Planner {
     }
     // An entry that one state machine cannot apply must not prevent the recovery of the other groups.
     const replay: Replay = (group, state) =>
-      OfflineReplica.replay(this.#view, group, state).catch((error: unknown) => {
+      OfflineReplica.replay(
+        this.#view,
+        { ...group, ...this.#retained.get(group.groupId) },
+        state,
+      ).catch((error: unknown) => {
         if (error instanceof LogError) {
           throw error;
         }
@@ -172,7 +178,15 @@ class Planner {
     if (groupId === CONFIG_GROUP_ID) {
       this.#metadata = await readMetadata(this.#view);
     }
-    return { groupId, action: force, entry, nextEntry: null, began: null, problem: null };
+    return {
+      groupId,
+      action: force,
+      entry,
+      nextEntry: null,
+      began: null,
+      problem: null,
+      ...this.#retained.get(groupId),
+    };
   }
 
   async #planGroup(groupId: number, entry: GroupEntry | null): Promise<GroupPlan> {
@@ -200,7 +214,7 @@ class Planner {
     const kept = (action.kind === "force" ? voters : members).filter((id) => this.#isKept(id));
     const nextEntry = this.#nextEntry(groupId, entry, action, kept);
     const began = local === null ? null : (record?.began ?? []);
-    return { groupId, action, entry, nextEntry, began, problem };
+    return { groupId, action, entry, nextEntry, began, problem, ...this.#retained.get(groupId) };
   }
 
   #actionFor(
@@ -280,7 +294,18 @@ class Planner {
     const { incarnation } = this.#records.get(groupId)?.entry ?? entry ?? {};
     await restoreStatus(this.#view, groupId, incarnation);
     const stored = entry && (await this.#storedPosition(groupId, entry));
-    return OfflineReplica.use(this.#view.data, { groupId, entry }, stored, (replica) => {
+    if (entry !== null && stored === null) {
+      await using replica = await OfflineReplica.open(this.#view.data, groupId, entry);
+      if (replica.isDamaged) {
+        const kind = findKind(this.#request, entry.kind);
+        const retainedIndex = await useKind(kind, this.#view.data, groupId, entry, (state) =>
+          replica.retainedIndex(state),
+        );
+        this.#retained.set(groupId, { retainedIndex });
+      }
+    }
+    const group = { groupId, entry, ...this.#retained.get(groupId) };
+    return OfflineReplica.use(this.#view.data, group, stored, (replica) => {
       const { state, config: snapshotConfig, lastKeptIndex: lastIndex } = replica;
       const isConfig = groupId === CONFIG_GROUP_ID;
       const known = {
@@ -299,6 +324,7 @@ class Planner {
         lastIndex,
         term: replica.positionAt(lastIndex).term,
         foundIndex: replica.isDamaged ? state.lastIndex : null,
+        ...(replica.discards.length > 0 && { discards: replica.discards }),
       };
       const force = {
         kind: "force",

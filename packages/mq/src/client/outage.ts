@@ -64,7 +64,11 @@ export class OutageRetry {
       return;
     }
     if (error !== this.#reported) {
-      this.#onError(error);
+      // Only the cause names the lost offsets.
+      const { cause } = error as Error;
+      this.#onError(
+        cause instanceof RpcError && cause.remoteCode === "DT_RAFT_INCOMPLETE" ? cause : error,
+      );
       this.#reported = error;
     }
     if (!this.#closing.aborted) {

@@ -117,6 +117,35 @@ export class PartitionState implements StateMachine<number> {
     return holds[0] ?? this.retainedIndex;
   }
 
+  /** A read starts at an index entry or a chunk, so the loss extends to the nearest ones. @internal */
+  describeLoss(firstIndex: number, lastIndex: number): { what: string; remedy: string } {
+    const { chunks } = this.compacted;
+    const { all: marks } = this.marks;
+    const lost = [
+      ...chunks.map(({ index, endOffset: end }, at) => ({
+        from: index,
+        to: index,
+        start: chunks[at - 1]?.endOffset ?? 0,
+        end,
+      })),
+      ...marks.map(({ index, offset }, at) => ({
+        from: index,
+        to: (marks[at + 1]?.index ?? Infinity) - 1,
+        start: offset,
+        end: marks[at + 1]?.offset ?? this.nextOffset,
+      })),
+    ].filter(({ from }) => from <= lastIndex);
+    const start = Math.max(this.startOffset, lost.find(({ to }) => to >= firstIndex)?.start ?? 0);
+    const end = lost.at(-1)?.end ?? start;
+    return {
+      what:
+        end > start
+          ? `messages between offsets ${start} and ${end - 1}`
+          : "entries without messages",
+      remedy: `run dt mq topic trim TOPIC --partition N --before ${end}, which deletes all earlier messages`,
+    };
+  }
+
   /** Keeps this replica's log for a backup until the result is called. A compaction pass would drop all of it. @internal */
   holdLog(): () => void {
     const index = this.retainedIndex;

@@ -90,6 +90,10 @@ export function decodeSegmentHeader(
   };
 }
 
+export function hasHeaderChecksum(block: Buffer): boolean {
+  return crc32(block, 0, CRC_AT) === block.readUInt32BE(CRC_AT);
+}
+
 function flagsOf(header: SegmentHeader): number {
   return (
     (header.isSynced ? 0 : UNSYNCED_FLAG) |

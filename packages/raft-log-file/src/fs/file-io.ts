@@ -60,7 +60,7 @@ function dropBytes(buffers: readonly Buffer[], bytes: number): Buffer[] {
 
 /** Fills `[start, end)` of `into`, stopping at the end of the file. Resolves to the number of bytes read. */
 export function readInto(
-  file: StoredFile,
+  file: Pick<StoredFile, "read">,
   into: Buffer,
   start: number,
   end: number,

@@ -20,6 +20,8 @@ export interface StoredFile {
   close(): Promise<void>;
 }
 
+export type ReadableFile = Pick<StoredFile, "read" | "size">;
+
 /**
  * How a file is opened.
  *

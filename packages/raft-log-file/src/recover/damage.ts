@@ -1,5 +1,5 @@
 import type { DamagedRange } from "@dt/raft";
-import type { StoredFile } from "../fs/file-system.ts";
+import type { ReadableFile } from "../fs/file-system.ts";
 import type { Segment } from "../segment/segment.ts";
 import { type ScannedFlush, SegmentScanner } from "./segment-scanner.ts";
 import { examineTail, type Tail } from "./tail.ts";
@@ -37,7 +37,7 @@ export interface SegmentLimit {
  * or not. The caller must apply each stretch to `segment` before requesting the next.
  */
 export async function* scanThrough(
-  file: StoredFile,
+  file: ReadableFile,
   segment: Segment,
   limit: SegmentLimit | null,
 ): AsyncGenerator<Stretch, ScanEnd> {

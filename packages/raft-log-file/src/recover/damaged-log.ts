@@ -27,6 +27,8 @@ export class DamagedLog {
   #sites: readonly DamageSite[];
   /** The entries received so far for each gap, from its start. */
   readonly #received = new Map<DamageSite, EntryBatch[]>();
+  /** The gaps that stay unfilled. */
+  readonly #skipped = new Set<DamageSite>();
 
   constructor(fileSystem: FileSystem, opened: OpenedLog, readerFiles: number) {
     this.#fileSystem = fileSystem;
@@ -39,7 +41,15 @@ export class DamagedLog {
   }
 
   get ranges(): readonly DamagedRange[] {
-    return this.#sites;
+    return this.#sites.filter((site) => !this.#skipped.has(site));
+  }
+
+  /** Gives up on a gap. */
+  skip({ firstIndex }: DamagedRange): void {
+    for (const site of this.#sites.filter((each) => each.firstIndex === firstIndex)) {
+      this.#skipped.add(site);
+      this.#received.delete(site);
+    }
   }
 
   /** The error for any operation that requires an intact log. */
@@ -57,10 +67,10 @@ export class DamagedLog {
     for (const batch of batches) {
       this.#take(batch);
     }
-    const isFull = this.#sites.every((site) => this.#nextIndex(site) > site.lastIndex);
+    const isFull = this.#sites.every((site) => !this.#isOpen(site));
     if (isFull) {
       await this.#files.clear();
-      for (const segment of new Set(this.#sites.map((site) => site.segment))) {
+      for (const segment of new Set([...this.#received.keys()].map((site) => site.segment))) {
         await this.#rebuild(this.#sites.filter((site) => site.segment === segment));
       }
       await this.close();
@@ -74,7 +84,7 @@ export class DamagedLog {
    * that ends before it. An earlier gap is then either filled or still detectable from the data after it.
    */
   async cut(): Promise<void> {
-    const at = this.#sites.findIndex((site) => this.#nextIndex(site) <= site.lastIndex);
+    const at = this.#sites.findIndex((site) => this.#isOpen(site));
     const { segment, firstIndex, prevChain, offset } = this.#sites[at] as DamageSite;
     const filled = this.#sites.slice(0, at);
     await this.#files.clear();
@@ -158,6 +168,10 @@ export class DamagedLog {
 
   #clearMark(): Promise<void> {
     return this.status.change((status) => ({ ...status, markIndex: 0, markChain: 0 }));
+  }
+
+  #isOpen(site: DamageSite): boolean {
+    return !this.#skipped.has(site) && this.#nextIndex(site) <= site.lastIndex;
   }
 
   #nextIndex(site: DamageSite): number {

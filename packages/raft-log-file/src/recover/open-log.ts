@@ -48,6 +48,8 @@ export interface OpenedLog {
   readonly report: RecoveryReport;
   /** Acknowledged entries that cannot be read. If there are any, the files were not changed. */
   readonly damaged: readonly DamageSite[];
+  /** The gaps that `LogUse.skippedIndex` accepts. */
+  readonly skipped: readonly DamageSite[];
 }
 
 /** The process and incarnation for which a log is opened. */
@@ -56,6 +58,8 @@ export interface LogUse {
   readonly journalLife: number;
   /** The group's incarnation. Undefined accepts the stored one. */
   readonly incarnation?: number | undefined;
+  /** The log opens although it has gaps, if none is after this index. */
+  readonly skippedIndex?: number;
 }
 
 /**
@@ -67,7 +71,7 @@ export async function openLog(
   directory: string,
   identity: LogIdentity,
   options: ResolvedFileLogOptions,
-  { journalLife, incarnation }: LogUse,
+  { journalLife, incarnation, skippedIndex = 0 }: LogUse,
 ): Promise<OpenedLog> {
   const path = segmentsPath(directory);
   await ensureDirectory(fileSystem, path);
@@ -93,9 +97,9 @@ export async function openLog(
       await fileSystem.syncDirectory(path);
     }
     const damaged = [...recovered.damaged, ...(lost === null ? [] : [lost])];
-    if (status !== null && damaged.length > 0) {
+    if (status !== null && damaged.some(({ lastIndex }) => lastIndex > skippedIndex)) {
       const { segments } = recovered;
-      return { segments, status, report: report(listing, recovered, null), damaged };
+      return { segments, status, report: report(listing, recovered, null), damaged, skipped: [] };
     }
     const brokenFile = await repair(fileSystem, path, listing, recovered);
     const segments =
@@ -110,7 +114,8 @@ export async function openLog(
     }
     await fileSystem.syncDirectory(directory);
     await fileSystem.syncDirectory(dirname(directory));
-    return { segments, status, report: report(listing, recovered, brokenFile), damaged };
+    const gaps = { damaged: [], skipped: damaged };
+    return { segments, status, report: report(listing, recovered, brokenFile), ...gaps };
   } catch (error) {
     await status?.close();
     throw error;

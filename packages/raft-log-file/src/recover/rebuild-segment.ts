@@ -15,7 +15,7 @@ const CHUNK_BYTES = 1 << 20;
 /** A gap in a segment and the entries that fill it. */
 export interface FilledGap {
   readonly site: DamageSite;
-  /** All entries of the gap, in order. */
+  /** All entries of the gap, in order. Empty for a gap that stays. */
   readonly batches: readonly EntryBatch[];
 }
 
@@ -47,6 +47,9 @@ export async function rebuildSegment(
       for await (const { flush, gap } of scanThrough(from, scanned, limit)) {
         const filled = gap === null ? null : fillerOf(gaps, gap);
         const batches = flush?.batches ?? filled ?? [];
+        if (filled?.length === 0) {
+          await writer.markGap();
+        }
         await writer.write(batchesUpTo(batches, limit?.index ?? Infinity));
         scanned.nextIndex = (gap ?? batches.at(-1))?.lastIndex ?? scanned.nextIndex - 1;
         scanned.nextIndex++;
@@ -114,6 +117,12 @@ export class FlushWriter {
   async begin(segment: Segment): Promise<void> {
     this.#segment = segment;
     await writeFrom(this.#file, this.header, 0, this.header.length, 0);
+  }
+
+  /** A gap without any data would look like a missing segment. */
+  async markGap(): Promise<void> {
+    await writeFrom(this.#file, Buffer.alloc(FRAME_BYTES, 0xff), 0, FRAME_BYTES, this.#offset);
+    this.#offset += FRAME_BYTES;
   }
 
   /** Writes each batch as a separate flush. */

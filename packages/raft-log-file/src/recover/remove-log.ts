@@ -20,6 +20,8 @@ export interface KnownOfLog {
   readonly isOnly: boolean;
   /** The segments hold all acknowledged entries, unless they are corrupt. */
   readonly isComplete: boolean;
+  /** The end of a log that was open. Gaps before it do not make it unknown. */
+  readonly end?: RemovedEnd | undefined;
 }
 
 /**
@@ -32,7 +34,7 @@ export async function removeLog(
   directory: string,
   identity: LogIdentity,
   options: ResolvedFileLogOptions,
-  { isOnly, isComplete }: KnownOfLog,
+  { isOnly, isComplete, end: knownEnd }: KnownOfLog,
 ): Promise<void> {
   const status = await openStatus(fileSystem, statusPath(directory), identity);
   if (status === null) {
@@ -43,7 +45,7 @@ export async function removeLog(
     if (!status.status.isRemoved) {
       const end =
         isComplete && !isOnly
-          ? await findEnd(fileSystem, directory, identity, status.status)
+          ? ((await findEnd(fileSystem, directory, identity, status.status)) ?? knownEnd ?? null)
           : null;
       const removed = { markIndex: 0, markChain: 0, isRemoved: true } as const;
       await status.change((before) => ({

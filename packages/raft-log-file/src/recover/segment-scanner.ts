@@ -1,6 +1,6 @@
 import { type EntryBatch, scanRecords } from "@dt/raft";
 import { readInto } from "../fs/file-io.ts";
-import type { StoredFile } from "../fs/file-system.ts";
+import type { ReadableFile } from "../fs/file-system.ts";
 import {
   FRAME_BYTES,
   frameFirstIndex,
@@ -35,7 +35,7 @@ export interface ScannedFlush {
 
 /** Reads and verifies a segment from its first flush. */
 export class SegmentScanner {
-  readonly #file: StoredFile;
+  readonly #file: ReadableFile;
   #fileBytes: number;
   readonly #seed: number;
   #window: Buffer = Buffer.alloc(0);
@@ -47,7 +47,7 @@ export class SegmentScanner {
   #chain: number;
   #stop: ScanStop | null = null;
 
-  constructor(file: StoredFile, fileBytes: number, segment: Segment) {
+  constructor(file: ReadableFile, fileBytes: number, segment: Segment) {
     this.#file = file;
     this.#fileBytes = fileBytes;
     this.#seed = segment.seed;

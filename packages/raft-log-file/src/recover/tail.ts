@@ -1,5 +1,5 @@
 import { readInto } from "../fs/file-io.ts";
-import type { StoredFile } from "../fs/file-system.ts";
+import type { ReadableFile } from "../fs/file-system.ts";
 import {
   FRAME_BYTES,
   frameFirstIndex,
@@ -34,7 +34,7 @@ export interface LaterFrame {
  * flush up to `until`. After `until`, a recycled file holds stale data.
  */
 export async function examineTail(
-  file: StoredFile,
+  file: ReadableFile,
   fileBytes: number,
   segment: Segment,
   offset: number,

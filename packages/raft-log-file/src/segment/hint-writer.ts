@@ -15,6 +15,9 @@ export class HintWriter {
   }
 
   write(segment: Segment): void {
+    if (segment.isCorrupt) {
+      return;
+    }
     const hint = segment.hint();
     // Hints are optional, so a failure is ignored.
     this.#last = this.#last

@@ -57,6 +57,8 @@ export class Segment {
   endOffset = SEGMENT_HEADER_BYTES;
   /** The index came from a hint and has not been checked against the records. */
   isHinted = false;
+  /** The segment has a gap. It gets no hint, so that the next open finds the gap. */
+  isCorrupt = false;
   /** Reads in flight. The file is not deleted or reused while there are any. */
   readers = 0;
   #onUnread: (() => void) | null = null;
@@ -89,10 +91,24 @@ export class Segment {
   /** Skips unreadable data, which may contain no entries. The entries from `nextIndex` on start at `offset`. */
   skipTo(nextIndex: number, lastChain: number, offset: number): void {
     const maxTimestampMs = nextIndex === this.nextIndex ? this.maxTimestampMs : Infinity;
+    if (this.termRuns.length === 0 && nextIndex > this.nextIndex) {
+      // Every entry needs a term. In a gap, it is a lower bound.
+      this.termRuns.push({ firstIndex: this.nextIndex, term: Math.max(1, this.lastTerm) });
+    }
+    this.isCorrupt ||= nextIndex > this.nextIndex;
     this.index.add({ index: nextIndex, offset, prevChain: lastChain, maxTimestampMs });
     this.nextIndex = nextIndex;
     this.lastChain = lastChain;
     this.endOffset = offset;
+  }
+
+  /** Lets reads start after a gap that was found in an open log. */
+  resumeAt(index: number, prevChain: number, offset: number): void {
+    if (index < this.nextIndex && this.index.floor(index)?.index !== index) {
+      const { maxTimestampMs } = this.index.after(index) ?? this;
+      const points = [...this.index.points, { index, offset, prevChain, maxTimestampMs }];
+      this.index = new SegmentIndex(points.toSorted((a, b) => a.index - b.index));
+    }
   }
 
   /** Drops the entries from `index` on. `lastTerm` and `lastChain` belong to the preceding entry. */

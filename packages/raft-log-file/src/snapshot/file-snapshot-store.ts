@@ -7,6 +7,7 @@ import { nodeFileSystem } from "../fs/node-file-system.ts";
 import {
   dataPath,
   listSnapshots,
+  readStored,
   newestFirst,
   removeSnapshots,
   removeUnfinished,
@@ -130,6 +131,18 @@ export class FileSnapshotStore implements SnapshotStore {
     );
     this.#readers.add(reader);
     return reader;
+  }
+
+  /** See `SnapshotStore.verifyMeta`. @internal */
+  async verifyMeta(id: string): Promise<void> {
+    const snapshot = this.#snapshots.get(id);
+    const isCorrupt =
+      snapshot !== undefined &&
+      (await readStored(this.#fileSystem, snapshot.path, this.#location)) === null;
+    if (isCorrupt && this.#snapshots.get(id) === snapshot) {
+      const fault = { id, file: snapshot.path, offset: 0, reason: "invalid metadata or size" };
+      throw new SnapshotError({ code: "DT_SNAPSHOT_DAMAGED", ...fault });
+    }
   }
 
   async remove(id: string): Promise<void> {

@@ -132,7 +132,7 @@ async function namesIn(fileSystem: FileSystem, path: string): Promise<string[]> 
 }
 
 /** Returns null for an unusable snapshot. */
-async function readStored(
+export async function readStored(
   fileSystem: FileSystem,
   path: string,
   identity: LogIdentity,

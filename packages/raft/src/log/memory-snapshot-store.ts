@@ -92,6 +92,13 @@ export class MemorySnapshotStore implements SnapshotStore {
     return this.close();
   }
 
+  /** The snapshots that `damage` has not changed. @internal */
+  get intact(): SnapshotMeta[] {
+    return [...this.#snapshots.values()].flatMap(({ meta, bytes, crc }) =>
+      crc32(bytes, 0, bytes.length) === crc ? meta : [],
+    );
+  }
+
   /** Flips a bit of a stored snapshot to simulate disk corruption. */
   damage(id: string, offset: number): void {
     const { bytes } = this.#snapshots.get(id) ?? { bytes: Buffer.alloc(0) };

@@ -1,5 +1,5 @@
 import { errorCodeOf } from "@dt/codec/internal";
-import type { LogState } from "../core/log/log-state.ts";
+import type { DamagedRange, LogState } from "../core/log/log-state.ts";
 import type { Write } from "../core/output.ts";
 import type { EntryBatch } from "../entry/entry-batch.ts";
 
@@ -112,6 +112,18 @@ export interface RaftLog {
    * are kept. Resolves like `repair`. Valid only for a corrupt log.
    */
   cutDamage?(): Promise<LogState>;
+
+  /** Leaves a range unreadable until the next `open`, and deletes nothing. An intact entry must follow it. Resolves like `repair`. @internal */
+  skipDamage?(range: DamagedRange): Promise<LogState>;
+
+  /** The ranges of an open log that `skipDamage` has left. @internal */
+  readonly skippedDamage?: readonly DamagedRange[];
+
+  /** Verifies the files that hold these entries. Yields the size of each read, and each corrupt range. @internal */
+  scrub?(firstIndex: number, lastIndex: number): AsyncIterable<number | DamagedRange>;
+
+  /** Makes the next `open` report a range that `scrub` has found. @internal */
+  reportAtOpen?(range: DamagedRange): void;
 
   /** The highest feature level recorded by `raiseLevel`; 0 = none. */
   readonly level?: number;

@@ -48,6 +48,8 @@ export interface SnapshotStore {
    * corruption is already evident.
    */
   read(id: string): Promise<SnapshotReader>;
+  /** Rejects with `SNAPSHOT_DAMAGED_CODE` if the next `open` would not list the snapshot. @internal */
+  verifyMeta?(id: string): Promise<void>;
   /** Deletes a snapshot. Open readers can continue to read it. Idempotent. */
   remove(id: string): Promise<void>;
   /** Aborts unfinished snapshots and closes the store. Idempotent. */
@@ -83,4 +85,46 @@ export interface SnapshotReader {
    */
   read(offset: number, length: number, memory?: Buffer): Promise<Buffer>;
   close(): Promise<void>;
+}
+
+const VERIFY_BYTES = 1 << 20;
+
+/** Reads a whole snapshot, and yields the size of each read. Rejects like the store. */
+export async function* verifyContent(
+  store: SnapshotStore,
+  { id, byteLength }: SnapshotMeta,
+): AsyncGenerator<number> {
+  const reader = await store.read(id);
+  try {
+    for (let at = 0; at < byteLength; at += VERIFY_BYTES) {
+      yield (await reader.read(at, VERIFY_BYTES)).length;
+    }
+  } finally {
+    await reader.close();
+  }
+}
+
+/** Runs a verification at full speed. */
+export async function drain(reads: AsyncGenerator<number>): Promise<void> {
+  while ((await reads.next()).done !== true) {
+    // The sizes matter only for throttling.
+  }
+}
+
+/** Returns the first of these snapshots that is not corrupt, or null. */
+export async function firstIntact(
+  store: SnapshotStore,
+  metas: readonly SnapshotMeta[],
+): Promise<SnapshotMeta | null> {
+  for (const meta of metas) {
+    try {
+      await drain(verifyContent(store, meta));
+      return meta;
+    } catch (error) {
+      if (!isSnapshotDamaged(error)) {
+        throw error;
+      }
+    }
+  }
+  return null;
 }

@@ -18,6 +18,7 @@ import { ReadStage } from "./pipeline/read-stage.ts";
 import { ReplicaInspector } from "./replica-inspector.ts";
 import { SessionStage } from "./sessions/session-stage.ts";
 import type { OpenedState } from "./recovery/open-state.ts";
+import { ReplicaIntegrity } from "./recovery/replica-integrity.ts";
 import { SnapshotSlots } from "./snapshots/snapshot-slots.ts";
 import { SnapshotStage } from "./snapshots/snapshot-stage.ts";
 import { asAsync, type KeptResults, type StateMachine } from "./state-machine.ts";
@@ -68,6 +69,9 @@ export interface GroupParts<R> {
   /** Creates the client when it is first needed. */
   readonly witnesses: () => WitnessClient;
   readonly inspector: ReplicaInspector;
+  readonly integrity: ReplicaIntegrity;
+  /** Starts the repair of what `integrity` has found. */
+  readonly onFaulty: () => void;
   /** The pending requests of `GroupAdmin`. */
   readonly adminRequests: PendingAdminRequests;
   /** Null for a group without hooks. */
@@ -80,6 +84,7 @@ export interface GroupParts<R> {
 export interface GroupPartsEvents {
   /** A fatal error occurred, and the group must stop. */
   readonly onFailed: (error: RaftError) => void;
+  readonly onFaulty: () => void;
   onNoSpace(): void;
   /** Requests the next tick instead of a later one. */
   onHurry(): void;
@@ -200,8 +205,9 @@ export function makeGroupParts<R>(
     stateMachine,
     isOutOfSpace: () => tasks?.isFull === true && disk.isRejecting,
   });
-  const inspector = new ReplicaInspector({ config, deps, core, applies, tasks });
-  const shared = { core, applies, signal, inspector, onInput };
+  const integrity = new ReplicaIntegrity({ config, deps, core, catalog: opened.catalog });
+  const inspector = new ReplicaInspector({ config, deps, core, applies, integrity, tasks });
+  const shared = { core, applies, signal, inspector, integrity, onInput };
   const snapshots = makeSnapshotStage(config, deps, opened, shared, tasks, events);
   const executor = new OutputExecutor({
     config,
@@ -238,6 +244,8 @@ export function makeGroupParts<R>(
     executor,
     witnesses,
     inspector,
+    integrity,
+    onFaulty: events.onFaulty,
     adminRequests,
     hooks: hasHooks
       ? new HookCaller({ groupId, core, applies, availability, logger }, config)
@@ -251,7 +259,7 @@ function makeSnapshotStage<R>(
   { groupId, incarnation, log, options, stateMachine }: BaseGroupConfig<R>,
   { clock, logger, transport, snapshotSlots = new SnapshotSlots() }: GroupDeps,
   { catalog, target, sessions, durable }: OpenedState,
-  parts: Pick<GroupParts<R>, "core" | "applies" | "signal" | "inspector" | "onInput">,
+  parts: Pick<GroupParts<R>, "core" | "applies" | "signal" | "inspector" | "integrity" | "onInput">,
   tasks: MachineTasks | null,
   events: GroupPartsEvents,
 ): SnapshotStage | null {
@@ -281,6 +289,7 @@ function makeSnapshotStage<R>(
     firstRetainedIndex: stateMachine.firstRetainedIndex?.bind(stateMachine) ?? (() => Infinity),
     stateMachine,
     inspector,
+    integrity: parts.integrity,
     sessions,
     catalog,
     slots: snapshotSlots,

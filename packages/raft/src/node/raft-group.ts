@@ -29,6 +29,8 @@ import { checkNewMembers } from "./admin/new-members.ts";
 import { softwareVersion } from "./software-version.ts";
 import { configOf } from "./recovery/recover-state.ts";
 import { openState, type OpenedState } from "./recovery/open-state.ts";
+import { Lack } from "./recovery/replica-integrity.ts";
+import { ReplicaRepair } from "./recovery/replica-repair.ts";
 import {
   asAsync,
   type Freshness,
@@ -68,6 +70,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   readonly #fibers: FiberGroup;
   readonly #options: LiveOptions;
   #isRegistered = false;
+  /** Few groups ever need it. */
+  #repair: ReplicaRepair<R> | null = null;
   #stopping: Promise<void> | null = null;
 
   /**
@@ -136,13 +140,19 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.nodeId = config.nodeId;
     this.stateMachine = config.stateMachine;
     this.reusesMemory = reusesMemory(config.log, deps.transport);
-    this.#entrySource = { groupId, core, log: config.log };
+    this.#entrySource = {
+      groupId,
+      core,
+      log: config.log,
+      onUnreadable: (...failure) => this.#repairs().readAfterFailure(...failure),
+    };
     this.#config = config;
     this.#deps = deps;
     const onError = (cause: unknown): void => this.#failInside(cause);
     this.#fibers = deps.dispatcher.group(`raft-${groupId}`, { onError });
     this.#parts = makeGroupParts(config, deps, core, opened, this.#fibers, {
       onFailed: (error) => this.#fail(error),
+      onFaulty: () => this.#repairs().start(),
       onNoSpace: () => this.#loop.onNoSpace(),
       onHurry: () => this.#ticks.hurry(),
     });
@@ -156,6 +166,51 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const { core, adminRequests } = this.#parts;
     const { options } = this.#config;
     return new GroupAdmin({ core, nowMs: () => this.clock.nowMs(), adminRequests, options });
+  }
+
+  #repairs(): ReplicaRepair<R> {
+    return (this.#repair ??= new ReplicaRepair(this.#config, this.#deps, this.#parts, {
+      takeSnapshot: () => this.takeSnapshot(),
+      transferLeadership: (to) => this.transferLeadership(to),
+      restart: (error, removesData) => {
+        if (this.stopped === null) {
+          const { groupId } = this;
+          // Pending requests fail as in a shutdown, so that clients retry them elsewhere.
+          this.#close(removesData).catch((err: unknown) =>
+            this.#deps.logger.error({ groupId, err }, "failed to close a replica for its repair"),
+          );
+          this.#deps.logger.warn(
+            { groupId },
+            removesData ? "rebuilding an incomplete replica" : "restarting a corrupt replica",
+          );
+          this.#config.onFailed?.(error);
+        }
+      },
+    }));
+  }
+
+  /** Declares that the host reopens this replica after `onFailed`, so that a repair may stop it. @internal */
+  allowRestarts(): void {
+    this.#parts.integrity.isReopened = true;
+  }
+
+  /** DT_RAFT_INCOMPLETE if this replica lacks retained entries or a snapshot before them, and otherwise null. @internal */
+  get incomplete(): RaftError | null {
+    return this.#parts.integrity.lack() === Lack.nothing ? null : this.#repairs().problem();
+  }
+
+  /** Verifies the snapshots and the log on disk, and starts any repair. Yields the size of each read. @internal */
+  async *scrub(): AsyncGenerator<number> {
+    yield* this.#parts.integrity.scrub();
+    if (this.#parts.integrity.isFaulty) {
+      this.#repairs().start();
+    }
+  }
+
+  /** Whether a change to these members removes a replica of a log that is the data. */
+  #removesRetained(ids: readonly NodeId[]): boolean {
+    const isRemoval = this.configuration.members.some(({ nodeId }) => !ids.includes(nodeId));
+    return isRemoval && this.isLeader && this.stateMachine.firstRetainedIndex !== undefined;
   }
 
   /** Starts accepting messages and requests. */
@@ -351,11 +406,18 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /** Asks the state machine whether this member should lead instead. Never rejects. @internal */
   async acceptsSuccessor(id: NodeId): Promise<boolean> {
-    if (this.stateMachine.acceptsSuccessor === undefined) {
+    if (
+      this.stateMachine.acceptsSuccessor === undefined &&
+      this.stateMachine.firstRetainedIndex === undefined
+    ) {
       return true;
     }
     const reply = await this.#parts.inspector.ask(id, {});
-    return reply !== null && this.stateMachine.acceptsSuccessor(reply.capabilities);
+    if (reply === null) {
+      return this.stateMachine.acceptsSuccessor === undefined;
+    }
+    const isWorse = (reply.lack ?? Lack.nothing) > this.#parts.integrity.lack();
+    return !isWorse && this.stateMachine.acceptsSuccessor?.(reply.capabilities) !== false;
   }
 
   /** Completes the pending requests and takes a snapshot, if the state machine asks for that. Never rejects. @internal */
@@ -459,6 +521,10 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       // Unless the change is forced, the core rejects new voters that are not replicating yet.
       const ids = isForced ? [...next.voters, ...next.observers] : next.observers;
       await checkNewMembers(this.#entrySource, this.#deps.transport, request, ids);
+      const staying = [...next.voters, ...next.observers];
+      if (this.#removesRetained(staying)) {
+        await this.#repairs().checkRemoval(staying, isForced);
+      }
     }
     return this.#admin.step(request);
   }
@@ -475,6 +541,9 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const { mayReturn = false } = options ?? {};
     const wanted = { next, members, mayReturn };
     await checkNewMembers(this.#entrySource, this.#deps.transport, wanted, members.map(nodeIdOf));
+    if (this.#removesRetained(members.map(nodeIdOf))) {
+      await this.#repairs().checkRemoval(members.map(nodeIdOf), options?.force === true);
+    }
     return this.#admin.change(target, beganMs, options);
   }
 
@@ -547,12 +616,24 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   onFetch(request: EntryRequest): Promise<EntryResponse> {
-    return serveFetch(this.#config.log, this.#parts.core.lastIndex, request);
+    return serveFetch(this.#config.log, this.#parts.core.lastIndex, request, (error) => {
+      // The response reports the failure.
+      this.#repairs()
+        .readAfterFailure(error, request.firstIndex, request.firstIndex, 1)
+        .catch(() => {});
+    });
   }
 
   /** @internal */
   onInspect(request: InspectRequest): Promise<InspectReply> {
-    return this.#parts.inspector.respond(request);
+    const { rebuildId, lastIndex = Infinity } = request;
+    const responding = this.#parts.inspector.respond(request);
+    return rebuildId === undefined
+      ? responding
+      : responding.then(async (reply) => ({
+          ...reply,
+          mayRebuild: await this.#repairs().permitsRebuild(rebuildId, lastIndex),
+        }));
   }
 
   /** @internal */
@@ -569,10 +650,14 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /** Rejects new requests, fails pending ones, completes queued disk writes and closes the log. */
   close(): Promise<void> {
+    return this.#close(false);
+  }
+
+  #close(removesData: boolean): Promise<void> {
     this.#stop(
       new RaftError({ code: "DT_RAFT_GROUP_STOPPED", groupId: this.groupId, taken: false }),
     );
-    this.#stopping ??= this.#release();
+    this.#stopping ??= this.#release(removesData);
     return this.#stopping;
   }
 
@@ -599,11 +684,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     );
   }
 
-  async #release(): Promise<void> {
+  async #release(removesData: boolean): Promise<void> {
     try {
       await toPromise(this.#fibers.shutdownFuture);
     } finally {
-      await release(this.#config).finally(() => this.#config.onClosed?.());
+      await release(this.#config, removesData).finally(() => this.#config.onClosed?.());
     }
   }
 
@@ -635,16 +720,21 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     adminRequests.stop(error);
     snapshots?.close();
     this.#parts.inspector.close();
+    this.#repair?.close();
     this.#ticks.close();
     this.#fibers.requestShutdown();
   }
 }
 
 /** Closes the log and the snapshot store, even if the first fails. */
-async function release<R>({ log, snapshots }: GroupConfig<R>): Promise<void> {
+async function release<R>({ log, snapshots }: GroupConfig<R>, removesData = false): Promise<void> {
   try {
     await log.close();
   } finally {
     await snapshots?.close();
+  }
+  if (removesData) {
+    await log.remove?.();
+    await snapshots?.removeAll?.();
   }
 }

@@ -5,6 +5,7 @@ import type { RaftCore } from "../core/raft-core.ts";
 import type { InspectReply, InspectRequest } from "../gen/raft.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import type { ApplyStage } from "./pipeline/apply-stage.ts";
+import type { ReplicaIntegrity } from "./recovery/replica-integrity.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { MachineTasks } from "./store/machine-tasks.ts";
 
@@ -28,6 +29,7 @@ export interface InspectorParts {
   readonly deps: GroupDeps;
   readonly core: RaftCore;
   readonly applies: Pick<ApplyStage<never>, "appliedIndex" | "readableIndex" | "holdIndex">;
+  readonly integrity: ReplicaIntegrity;
   readonly tasks: MachineTasks | null;
 }
 
@@ -88,6 +90,8 @@ export class ReplicaInspector {
       capabilities: [...(config.stateMachine.replicaCapabilities ?? [])],
       digest: digestIndex === 0 ? undefined : await this.#digestAt(digestIndex),
       isDiverged: this.divergedIndex > 0,
+      lack: this.#parts.integrity.lack(),
+      storedIndex: Math.min(core.appliedIndex, core.durableIndex),
     };
   }
 

@@ -84,9 +84,12 @@ export interface StateMachine<R = unknown> {
    * must derive from the applied state and never decrease. Called often.
    *
    * A leader whose snapshots before this index are all corrupt transfers leadership when a member needs one. Without
-   * another voter, that member waits until the index has passed an intact snapshot.
+   * another voter, that member receives the retained entries first, and a later snapshot afterwards.
    */
   firstRetainedIndex?(): number;
+
+  /** Names the data that depends on these unreadable entries, and says how an operator gives it up. @internal */
+  describeLoss?(firstIndex: number, lastIndex: number): { what: string; remedy: string };
 
   /**
    * Earlier entries may have been applied by another version of the application, so nobody should replay them. Every member takes

@@ -8,6 +8,7 @@ import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import { HookRules } from "./hook-rules.ts";
 import type { MemberStorage, StorageParts } from "./member-storage.ts";
 import { RegisterStore } from "./register-store.ts";
+import type { HostParts } from "./sim-host.ts";
 import { SimMember } from "./sim-member.ts";
 import {
   type GroupOptions,
@@ -30,6 +31,7 @@ export interface MemberDraw {
   readonly areStored: boolean;
   readonly makeStorage: (parts: StorageParts) => MemberStorage;
   readonly send: (message: Message) => void;
+  readonly inspect: (from: number) => HostParts["inspect"];
 }
 
 /** Creates the nodes of one run without starting them. */
@@ -61,6 +63,7 @@ export function drawMembers(draw: MemberDraw): SimMember[] {
       store: draw.areStored ? new RegisterStore(random.fork(), electionMs, records) : undefined,
       seed: random.bits(),
       send,
+      inspect: draw.inspect(id),
       snapshots: snapshotRandom === null ? undefined : new MemorySnapshotStore(),
     });
   });

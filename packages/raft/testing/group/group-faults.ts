@@ -24,6 +24,8 @@ export interface GroupFaultParts {
   readonly hasLevels: boolean;
   /** Members delete their data and rejoin. */
   readonly hasRemovals: boolean;
+  /** The generator for corrupting snapshots; null = they stay intact. */
+  readonly corruptionRandom: SimRandom | null;
 }
 
 const HOUR_MS = 3_600_000;
@@ -39,6 +41,7 @@ export class GroupFaults {
   crashes = 0;
   stalls = 0;
   removals = 0;
+  rebuilds = 0;
   /** Groups that stopped because their log failed. */
   diskFailures = 0;
 
@@ -54,6 +57,7 @@ export class GroupFaults {
         if (!this.#strikeOtherwise()) {
           this.#strike();
         }
+        this.#corruptSnapshots();
         this.start();
       }
     });
@@ -86,7 +90,11 @@ export class GroupFaults {
     }
     for (const member of members) {
       const stopped = member.group?.stopped ?? null;
-      if (stopped !== null) {
+      if (member.wantsRebuild) {
+        this.rebuilds++;
+        member.removeData();
+        this.#parts.queue.after(this.#parts.electionMs, () => this.revive(member));
+      } else if (stopped !== null) {
         this.#stopped(member, stopped);
       }
     }
@@ -157,6 +165,19 @@ export class GroupFaults {
     this.removals++;
     victim.removeData();
     queue.after(mixRandom.between(0, 2) * electionMs, () => this.revive(victim));
+  }
+
+  /** Corrupts a member's snapshots, except the newest, from which it restarts. It finds that by a scrub, or when it needs one. */
+  #corruptSnapshots(): void {
+    const { corruptionRandom: random, members } = this.#parts;
+    if (random?.chance(0.4) === true) {
+      const victim = random.pick(members);
+      const metas = victim.snapshots?.intact.toSorted((a, b) => b.index - a.index) ?? [];
+      metas.slice(1).forEach(({ id }) => victim.snapshots?.damage(id, 0));
+      if (random.chance(0.5)) {
+        victim.scrub();
+      }
+    }
   }
 
   #strike(): void {

@@ -1,5 +1,4 @@
 import { setImmediate } from "node:timers/promises";
-import { isMemberOf } from "../../src/core/membership/membership.ts";
 import type { Message } from "../../src/core/message.ts";
 import { SESSION_LIMITS } from "../../src/node/sessions/session-table.ts";
 import { ClientHistory } from "../check/client-history.ts";
@@ -30,6 +29,8 @@ export interface SimGroupOptions {
   readonly snapshots?: boolean;
   /** Every member retains its most recent entries regardless of snapshots. Default false. */
   readonly retention?: boolean;
+  /** With `retention`: old snapshots become corrupt, and members that lack them are rebuilt. Default false. */
+  readonly corruption?: boolean;
   /** The group starts with three of six nodes, and membership and leadership change constantly. Default false. */
   readonly members?: boolean;
   /** Clients retry writes in sessions, and sessions expire. Default false. */
@@ -76,6 +77,7 @@ export class SimGroups {
   readonly #changes: MemberChanges | null;
   readonly #clients: GroupClients;
   readonly #faults: GroupFaults;
+  #retainedIndex = 1;
   steps = 0;
 
   constructor(seed: number, groupOptions: SimGroupOptions = {}) {
@@ -108,6 +110,15 @@ export class SimGroups {
       areAdded: groupOptions.members === true,
       makeStorage: groupOptions.makeStorage ?? onSimDisk,
       send: (message) => this.#network.send(message),
+      inspect: (from) =>
+        groupOptions.corruption === true
+          ? (to, request, respond) =>
+              this.#network.carry(from, to, () =>
+                this.members[to - 1]?.inspect(request, (reply) =>
+                  this.#network.carry(to, from, () => respond(reply)),
+                ),
+              )
+          : undefined,
     });
     const { members } = this;
     this.#changes =
@@ -131,6 +142,7 @@ export class SimGroups {
       changes: this.#changes,
       jumpMs: groupOptions.sessions === true && groupOptions.levels !== true ? SESSION_AGE_MS : 0,
       hasLevels: groupOptions.levels === true,
+      corruptionRandom: groupOptions.corruption === true ? new SimRandom(seed + 3_000_003) : null,
       hasRemovals: groupOptions.removals === true,
     });
   }
@@ -151,6 +163,11 @@ export class SimGroups {
   /** Members that deleted their data. */
   get removals(): number {
     return this.#faults.removals;
+  }
+
+  /** Incomplete members that removed their data to be rebuilt. */
+  get rebuilds(): number {
+    return this.#faults.rebuilds;
   }
 
   get stalls(): number {
@@ -213,7 +230,6 @@ export class SimGroups {
       ends = await this.#callAtLeader();
     }
     ensure(ends === "ok, ok", "I13", () => `the outcomes of the final write and read are ${ends}`);
-    this.#checkRetention();
     const problem = checkLinearizable(registerOperations(this.history.calls));
     ensure(problem === null, "I11", problem ?? "");
   }
@@ -269,15 +285,17 @@ export class SimGroups {
     }
   }
 
-  /** Checks that any future leader has every entry that must be retained. */
+  /** Checks that no log has dropped an entry that the newest state retains. A member that is catching up has an older state. */
   #checkRetention(): void {
-    const configuration = leaderAtRest(this.members)?.group?.configuration;
-    for (const { id, firstIndex, firstRetainedIndex } of this.members) {
+    for (const { firstRetainedIndex: index } of this.members) {
+      this.#retainedIndex = Math.max(this.#retainedIndex, index === Infinity ? 0 : index);
+    }
+    for (const { id, firstIndex } of this.members) {
       ensure(
-        firstIndex <= firstRetainedIndex || !configuration || !isMemberOf(configuration, id),
+        firstIndex <= this.#retainedIndex,
         "retention",
         () =>
-          `the log of node ${id} starts at ${firstIndex}, but must retain ${firstRetainedIndex}`,
+          `the log of node ${id} starts at ${firstIndex}, but must retain ${this.#retainedIndex}`,
       );
     }
   }
@@ -293,6 +311,9 @@ export class SimGroups {
     this.steps++;
     await this.#drain();
     this.#faults.check();
+    if (this.#options.retention === true && this.#options.snapshots === true) {
+      this.#checkRetention();
+    }
   }
 }
 

@@ -73,7 +73,7 @@ export class SimHost<R> {
   async start(
     stateMachine: StateMachine<R>,
     options: ResolvedGroupOptions,
-    hooks: Pick<GroupConfig<R>, "onLeading" | "onApplied" | "onOpened"> = {},
+    hooks: Pick<GroupConfig<R>, "onLeading" | "onApplied" | "onOpened" | "onFailed"> = {},
   ): Promise<void> {
     const { id, ids, queue, clock, storage, seed, send, inspect } = this.#parts;
     const processClock = new ProcessClock(queue, clock);

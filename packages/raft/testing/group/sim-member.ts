@@ -1,5 +1,6 @@
 import type { ResolvedGroupOptions } from "../../src/node/group-options.ts";
 import type { SessionCallId } from "../../src/entry/session-prefix.ts";
+import { drain } from "../../src/log/snapshot-store.ts";
 import type { RaftGroup } from "../../src/node/raft-group.ts";
 import type { Proposal, SessionWaiter } from "../../src/node/state-machine.ts";
 import type { Message } from "../../src/core/message.ts";
@@ -40,6 +41,8 @@ export class SimMember {
   readonly #waiting = new Set<ClientCall>();
   /** The highest feature level that it accepts after its next start; 0 behaves like the first release. */
   maxLevel = 0;
+  /** The replica has stopped, and waits for its data to be removed. @internal */
+  wantsRebuild = false;
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
@@ -91,7 +94,31 @@ export class SimMember {
     this.#machine = machine;
     const hooks = hookRules?.hooksOf(id, () => machine.appliedIndex);
     const stored = this.#parts.store?.open(machine, (ms) => this.#host.sleep(ms));
-    return this.#host.start(stored ?? machine, { ...options, maxLevel: this.maxLevel }, hooks);
+    return this.#host.start(
+      stored ?? machine,
+      { ...options, maxLevel: this.maxLevel },
+      {
+        ...hooks,
+        onOpened: (group) => group.allowRestarts(),
+        onFailed: ({ code }) => void (this.wantsRebuild = code === "DT_RAFT_INCOMPLETE"),
+      },
+    );
+  }
+
+  /** @internal */
+  get snapshots(): MemberParts["snapshots"] {
+    return this.#parts.snapshots;
+  }
+
+  /** @internal */
+  inspect(...call: Parameters<SimHost<number>["inspect"]>): void {
+    this.#host.inspect(...call);
+  }
+
+  /** @internal */
+  scrub(): void {
+    // A crash closes the store under the scrub.
+    this.#host.run(() => void (this.group && drain(this.group.scrub()).catch(() => {})));
   }
 
   crash(): void {
@@ -105,6 +132,7 @@ export class SimMember {
 
   /** Crashes the process and deletes its data, except for term, vote and the end of the log. */
   removeData(): void {
+    this.wantsRebuild = false;
     this.crash();
     this.#parts.store?.remove();
     void this.#host.removeData();

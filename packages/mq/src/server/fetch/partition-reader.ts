@@ -122,10 +122,18 @@ export class PartitionReader {
     let position = from;
     while (position !== null && position.offset < this.#state.nextOffset && bytes < maxBytes) {
       const isSearch = batches.length === 0 && position.offset < offset;
-      const read = await this.#group.entries(
-        position.index,
-        isSearch ? SEARCH_BYTES : maxBytes - bytes,
-      );
+      let read: GroupEntries;
+      try {
+        read = await this.#group.entries(
+          position.index,
+          isSearch ? SEARCH_BYTES : maxBytes - bytes,
+        );
+      } catch (error) {
+        if (batches.length === 0) {
+          throw error;
+        }
+        break; // The next read starts here, and reports the error.
+      }
       const { entries, nextIndex } = read;
       if (nextIndex === position.index) {
         read.release();

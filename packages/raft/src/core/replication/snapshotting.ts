@@ -19,6 +19,12 @@ import { startsHistory } from "../history.ts";
  * leader, and how a complete snapshot affects the log. The host handles the bytes.
  */
 
+/**
+ * The id of an offer without content. It only moves the start of the follower's log. The follower then has no state: it stores the
+ * entries, and asks for a later snapshot.
+ */
+export const LOG_START_ID = "log-start";
+
 /** Passes a chunk or an offer to the host if it comes from the leader and this node needs the snapshot. */
 export function onSnapshotChunk(s: CoreState, chunk: SnapshotChunk): void {
   if (chunk.term < s.term) {
@@ -34,6 +40,19 @@ export function onSnapshotChunk(s: CoreState, chunk: SnapshotChunk): void {
     }
     s.out.send(snapshotReply(s, chunk, SnapshotStatus.installed));
     acknowledgeCommitted(s, chunk.from, chunk.index);
+    return;
+  }
+  if (chunk.id === LOG_START_ID) {
+    const {
+      index,
+      indexTerm: term,
+      chain,
+      timestampMs,
+      membership,
+      membershipIndex,
+      level = 0,
+    } = chunk;
+    onSnapshotReceived(s, { index, term, chain, timestampMs, membership, membershipIndex, level });
     return;
   }
   s.out.snapshots().chunks.push(chunk);

@@ -12,7 +12,7 @@ import {
 } from "../../entry/record.ts";
 import { readSessionPrefix, SESSION_PREFIX_BYTES } from "../../entry/session-prefix.ts";
 import { checker, RaftError } from "../../errors.ts";
-import { isCompacted, type RaftLog } from "../../log/raft-log.ts";
+import { isCompacted, isCorrupt, type RaftLog } from "../../log/raft-log.ts";
 
 /** A committed state machine entry. */
 export interface GroupEntry {
@@ -56,6 +56,11 @@ export interface EntrySource {
   readonly groupId: number;
   readonly core: Pick<RaftCore, "commitIndex" | "durableIndex" | "firstIndex" | "tailBatches">;
   readonly log: Pick<RaftLog, "read">;
+  /** Called when entries are corrupt or compacted. It rejects, or resolves with fewer entries. */
+  readonly onUnreadable: (
+    error: unknown,
+    ...range: Parameters<RaftLog["read"]>
+  ) => Promise<EntryBatch[]>;
 }
 
 /** Implements `RaftGroup.entries`. */
@@ -74,7 +79,7 @@ export async function readCommitted(
 
 /** Implements `RaftGroup.batches`. */
 export async function readBatches(
-  { groupId, core, log }: EntrySource,
+  { groupId, core, log, onUnreadable }: EntrySource,
   firstIndex: number,
   maxBytes: number,
 ): Promise<GroupBatches> {
@@ -86,7 +91,10 @@ export async function readBatches(
   const compacted = (): RaftError =>
     new RaftError({ code: "DT_RAFT_COMPACTED", groupId, firstIndex: core.firstIndex });
   if (firstIndex < core.firstIndex) {
-    throw compacted();
+    return new ReadBatches(
+      await onUnreadable(compacted(), firstIndex, commitIndex, maxBytes),
+      firstIndex,
+    );
   }
   const kept = core.tailBatches(firstIndex, commitIndex, maxBytes);
   if (kept !== null) {
@@ -98,6 +106,12 @@ export async function readBatches(
   try {
     return new ReadBatches(await log.read(firstIndex, lastIndex, maxBytes), firstIndex);
   } catch (error) {
+    if (isCorrupt(error)) {
+      return new ReadBatches(
+        await onUnreadable(error, firstIndex, lastIndex, maxBytes),
+        firstIndex,
+      );
+    }
     throw isCompacted(error) ? compacted() : error;
   }
 }

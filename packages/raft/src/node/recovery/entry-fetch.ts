@@ -1,6 +1,9 @@
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { isCompacted, isCorrupt, type RaftLog } from "../../log/raft-log.ts";
 
+/** Bytes per fetch request. */
+export const FETCH_BYTES: number = 1 << 20;
+
 /** A request to another member for entries that this node has lost. */
 export interface EntryRequest {
   readonly firstIndex: number;
@@ -40,6 +43,7 @@ export async function serveFetch(
   log: RaftLog,
   lastIndex: number,
   request: EntryRequest,
+  onCorrupt?: (error: unknown) => void,
 ): Promise<EntryResponse> {
   const { firstIndex, prevChain, maxBytes } = request;
   if (firstIndex > lastIndex) {
@@ -53,6 +57,9 @@ export async function serveFetch(
       : { result: FetchResult.absent, batches: [] };
   } catch (error) {
     const result = resultOf(error);
+    if (result === FetchResult.damaged) {
+      onCorrupt?.(error);
+    }
     return {
       result,
       batches: [],

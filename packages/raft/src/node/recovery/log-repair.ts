@@ -8,20 +8,29 @@ import { configsOf } from "../../log/batch-configs.ts";
 import type { DamagedRange, LogState, RaftLog } from "../../log/raft-log.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
 import { type DamagedNode, isUndecided, otherVotersOf, withoutFormer } from "./damage-decision.ts";
-import { serveFetch, type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetch.ts";
+import {
+  serveFetch,
+  type EntryResponse,
+  type EntryRequest,
+  FETCH_BYTES,
+  FetchResult,
+} from "./entry-fetch.ts";
 import type { BaseGroupConfig, GroupDeps, Member } from "../group-config.ts";
 import { type LostEndLog, findEnd } from "./lost-end.ts";
 import type { TransportReceiver } from "../transport.ts";
 
-/** Bytes per fetch request. */
-const FETCH_BYTES = 1 << 20;
 const RETRY_MS = 500;
+/** Rounds for which a range that the replica can start without waits for unreachable members. */
+const COVERED_ROUNDS = 4;
 
 /**
  * Stands in for a replica whose log has lost entries that it may have acknowledged. Until the log is
  * repaired, the replica does not vote, acknowledge or campaign. It only fetches the missing entries from
  * other members and serves their fetches. The chain checksums at both ends of a gap identify the original
  * entries, so it does not matter which member sends them or whether they are committed.
+ *
+ * A range before `coveredIndex` is committed and part of the state. If no member supplies it, the replica starts without it, and
+ * `ReplicaRepair` takes over.
  */
 export class LogRepair<R> implements TransportReceiver {
   readonly isStandIn = true;
@@ -68,7 +77,7 @@ export class LogRepair<R> implements TransportReceiver {
    * supply the entries; it then keeps serving other members' fetches. Also rejects with
    * DT_RAFT_GROUP_STOPPED if the server closes, and with the log's error if the entries cannot be stored.
    */
-  async run(): Promise<LogState> {
+  async run(coveredIndex = 0): Promise<LogState> {
     const { transport, logger } = this.#deps;
     const { groupId, nodeId } = this.#config;
     transport.register(groupId, this);
@@ -79,7 +88,7 @@ export class LogRepair<R> implements TransportReceiver {
           { groupId, nodeId, ...range },
           "log entries are corrupt, fetching them from other members",
         );
-        if (!(await this.#fill(range))) {
+        if (!(await this.#fill(range, range.lastIndex < coveredIndex))) {
           break;
         }
         transport.setMembers(groupId, this.#members());
@@ -100,8 +109,8 @@ export class LogRepair<R> implements TransportReceiver {
    * Queries the members in rounds until the range is repaired. Returns false if the log was
    * truncated at the range instead.
    */
-  async #fill(range: DamagedRange): Promise<boolean> {
-    for (;;) {
+  async #fill(range: DamagedRange, isCovered: boolean): Promise<boolean> {
+    for (let round = 1; ; round++) {
       const results = new Map<NodeId, FetchResult>();
       for (const peer of this.#peers()) {
         if (await this.#fillFrom(peer, range, results)) {
@@ -120,7 +129,16 @@ export class LogRepair<R> implements TransportReceiver {
         this.#state = await log.cutDamage();
         return false;
       }
-      if (![...answers.values()].includes(FetchResult.unknown)) {
+      const isFinal = ![...answers.values()].includes(FetchResult.unknown);
+      if (log.skipDamage !== undefined && isCovered && (isFinal || round >= COVERED_ROUNDS)) {
+        this.#deps.logger.warn(
+          { groupId, nodeId, ...range },
+          "starting without corrupt entries that a snapshot covers",
+        );
+        this.#state = await log.skipDamage(range);
+        return true;
+      }
+      if (isFinal) {
         throw this.#unrepairable(range, results);
       }
       await this.#pause();

@@ -4,10 +4,8 @@ import type { NodeId } from "../../core/message.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { configsOf } from "../../log/batch-configs.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
-import { type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetch.ts";
+import { type EntryResponse, type EntryRequest, FETCH_BYTES, FetchResult } from "./entry-fetch.ts";
 
-/** Bytes per fetch request. */
-const FETCH_BYTES = 1 << 20;
 /** Retry limit for an entry that a member is still writing to disk. */
 const MAX_TRIES = 10;
 /** Older versions do not report their unsynced entries. Assume that those are on disk after this many waits. */

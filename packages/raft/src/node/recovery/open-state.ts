@@ -1,6 +1,6 @@
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
 import { SessionTable } from "../sessions/session-table.ts";
-import { recoverState, type RecoveredState } from "./recover-state.ts";
+import { isIntactAt, recoverState, type RecoveredState } from "./recover-state.ts";
 import type { RestoreTarget } from "../snapshots/restore-snapshot.ts";
 import { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
 import { readLevel } from "../../entry/level-payload.ts";
@@ -13,7 +13,7 @@ import {
   storedBytes,
 } from "../../entry/record.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
-import type { SnapshotMeta } from "../../log/snapshot-store.ts";
+import { firstIntact, type SnapshotMeta } from "../../log/snapshot-store.ts";
 import { endsBefore, FIRST_INCARNATION, type LogState } from "../../core/log/log-state.ts";
 import { RaftError } from "../../errors.ts";
 import { isUnrepairable, LogRepair } from "./log-repair.ts";
@@ -167,7 +167,13 @@ export async function openLog<R>(
     const bases = [...(catalog?.all ?? []), durable?.loaded ?? null]
       .filter((base) => base !== null)
       .toSorted((a, b) => b.index - a.index);
-    return await new LogRepair(config, deps, state, bases).run();
+    const usable =
+      log.skipDamage === undefined ? [] : bases.filter((base) => isIntactAt(state, base));
+    const start =
+      durable === null
+        ? catalog && (await firstIntact(catalog.store, usable))
+        : usable.find((base) => base === durable.loaded);
+    return await new LogRepair(config, deps, state, bases).run(start?.index);
   } catch (error) {
     if (isUnrepairable(error) && deps.closing?.aborted === false) {
       const onFailed = (err: unknown): void =>

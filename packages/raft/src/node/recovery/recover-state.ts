@@ -142,6 +142,15 @@ export function continues(state: LogState, meta: SnapshotMeta): boolean {
   return meta.index <= state.lastIndex && run?.term === meta.term;
 }
 
+/** Whether a corrupt log can read the last entry of a snapshot. A replica that starts from that snapshot needs no earlier entry. */
+export function isIntactAt(state: LogState, meta: SnapshotMeta): boolean {
+  const { damaged = [] } = state;
+  return (
+    continues(state, meta) &&
+    damaged.every(({ firstIndex, lastIndex }) => meta.index < firstIndex || meta.index > lastIndex)
+  );
+}
+
 export async function resetLog(
   log: RaftLog,
   before: LogState,

@@ -37,9 +37,12 @@ export interface StoredReplica<R> {
  * Applies a log to the newest intact snapshot, and adds a snapshot of the result to the store. It applies
  * uncommitted entries too, so the replica must never run with this store again. It stops before the first
  * corrupt entry. Resolves with the snapshot, or null for an empty log. Rejects with DT_RAFT_SNAPSHOT_MISSING,
- * DT_RAFT_NO_SNAPSHOTS, and the errors of the log, the store and the state machine.
+ * DT_RAFT_NO_SNAPSHOTS, and the errors of the log, the store and the state machine. A trial adds no snapshot.
  */
-export async function replayLog<R>(replica: StoredReplica<R>): Promise<SnapshotMeta | null> {
+export async function replayLog<R>(
+  replica: StoredReplica<R>,
+  isTrial = false,
+): Promise<SnapshotMeta | null> {
   const { groupId, log, snapshots, stateMachine } = replica;
   if (stateMachine.takeSnapshot === undefined) {
     throw new RaftError({ code: "DT_RAFT_NO_SNAPSHOTS", groupId });
@@ -88,6 +91,9 @@ export async function replayLog<R>(replica: StoredReplica<R>): Promise<SnapshotM
     membership: config?.payload ?? Buffer.alloc(0),
     membershipIndex: config?.index ?? 0,
   };
+  if (isTrial) {
+    return { ...meta, id: "", byteLength: 0 };
+  }
   const source = stateMachine.takeSnapshot(cursor.level);
   return store(snapshots, meta, new EnvelopeSource(table.encode(), source, cursor.level));
 }

@@ -129,6 +129,9 @@ export class GroupTicks<R> implements Quiescible, Ticking {
       this.#parts.onInput(TICK);
     }
     inspector.onTick();
+    if (this.#parts.integrity.isFaulty) {
+      this.#parts.onFaulty();
+    }
     this.#keepCommit();
     this.#shareMemory();
   }

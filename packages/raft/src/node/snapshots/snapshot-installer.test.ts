@@ -77,7 +77,7 @@ async function started() {
     },
     firstRetainedIndex: () => Infinity,
     stateMachine: {},
-    inspector: { postponeElections: () => Promise.resolve() },
+    inspector: { ask: () => null, postponeElections: () => Promise.resolve() },
     sessions: { encode: () => Buffer.alloc(0) },
     catalog,
     slots: new SnapshotSlots(),

@@ -40,7 +40,14 @@ export interface SnapshotParts {
   /** The first index that must be kept regardless of snapshots, or Infinity if there is none. */
   readonly firstRetainedIndex: () => number;
   readonly stateMachine: Pick<StateMachine, "firstReplayableIndex" | "snapshotPauseMs">;
-  readonly inspector: { postponeElections(ms: number): Promise<void> };
+  readonly inspector: {
+    postponeElections(ms: number): Promise<void>;
+    ask(
+      id: number,
+      question: object,
+    ): Promise<{ readonly lack?: number | undefined } | null> | null;
+  };
+  readonly integrity?: { readonly replicableIndex: number };
   readonly sessions: { encode(): Buffer };
   readonly catalog: SnapshotCatalog;
   readonly slots: SnapshotSlots;

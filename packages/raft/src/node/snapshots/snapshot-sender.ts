@@ -1,6 +1,7 @@
 import { InputKind } from "../../core/input.ts";
-import type { NodeId, SnapshotReply } from "../../core/message.ts";
+import { MessageKind, type NodeId, type SnapshotReply } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
+import { LOG_START_ID } from "../../core/replication/snapshotting.ts";
 import {
   isSnapshotDamaged,
   isSnapshotNotFound,
@@ -12,6 +13,8 @@ import { SnapshotTransfer } from "./snapshot-transfer.ts";
 
 /** Compaction deletes a store's snapshot, so it waits while an interrupted transfer can resume. */
 const STORE_RETRIES = 5;
+/** A leader without a snapshot before the retained entries first gives a complete member this many election timeouts to take over. */
+const HANDOVER_TIMEOUTS = 2;
 
 /** The state of sending to one follower: waiting for a slot, a snapshot or a retry, or transferring. */
 interface Delivery {
@@ -29,6 +32,10 @@ interface Delivery {
   builds: number;
   /** Every intact snapshot would make the follower skip retained entries. */
   isWithheld: boolean;
+  /** The commit index while it is withheld, and since when later entries have waited. */
+  stalled: { readonly index: number; readonly sinceMs: number } | null;
+  /** When a withheld follower is offered the start of the log. */
+  offerAtMs: number;
   isOpening: boolean;
   retryAtMs: number;
   transfer: SnapshotTransfer | null;
@@ -69,7 +76,7 @@ export class SnapshotSender {
     return [...this.#deliveries.values()].some(({ isWaiting, builds }) => isWaiting && builds > 1);
   }
 
-  /** Only another leader can serve a follower, until the retained index passes a snapshot. */
+  /** Another leader may have a better snapshot for a follower. */
   get isWithholding(): boolean {
     return [...this.#deliveries.values()].some(({ isWithheld }) => isWithheld);
   }
@@ -89,6 +96,8 @@ export class SnapshotSender {
       isWaiting: false,
       builds: 0,
       isWithheld: false,
+      stalled: null,
+      offerAtMs: this.#nextOfferMs(),
       isOpening: false,
       retryAtMs: Infinity,
       transfer: null,
@@ -155,7 +164,8 @@ export class SnapshotSender {
     const replayable = this.#parts.stateMachine.firstReplayableIndex?.() ?? 0;
     // An older snapshot would leave entries to replay that an earlier process has applied.
     const replayBase = replayable === 0 ? 0 : Math.max(replayable - 1, this.#openedIndex);
-    const leastIndex = Math.max(delivery.leastIndex, core.firstIndex - 1, replayBase);
+    const firstIndex = Math.max(core.firstIndex, this.#parts.integrity?.replicableIndex ?? 0);
+    const leastIndex = Math.max(delivery.leastIndex, firstIndex - 1, replayBase);
     const meta = catalog.startFor(leastIndex, firstRetainedIndex());
     if (meta === null) {
       delivery.isWaiting = true;
@@ -171,8 +181,14 @@ export class SnapshotSender {
       this.#end(delivery, heldIndex);
       return;
     }
-    if (skipsRetained && meta.index >= core.firstIndex && replayable === 0) {
+    if (skipsRetained && replayable === 0 && !this.#mustSeed(delivery)) {
       this.#withhold(delivery);
+      if (firstIndex <= firstRetainedIndex() && clock.nowMs() >= delivery.offerAtMs) {
+        delivery.offerAtMs = this.#nextOfferMs();
+        this.#offerLogStart(delivery, firstIndex - 1, meta).catch((err: unknown) =>
+          this.#onFailed(delivery, meta, err),
+        );
+      }
       return;
     }
     delivery.isWithheld = false;
@@ -207,6 +223,63 @@ export class SnapshotSender {
         delivery.isOpening = false;
         this.#onFailed(delivery, meta, error);
       },
+    );
+  }
+
+  #nextOfferMs(): number {
+    return this.#parts.clock.nowMs() + HANDOVER_TIMEOUTS * this.#parts.options.electionTimeoutMaxMs;
+  }
+
+  /** Lets a follower continue after `index`, although the oldest snapshot is `later`. */
+  async #offerLogStart(delivery: Delivery, index: number, later: SnapshotMeta): Promise<void> {
+    const { core, inspector, log, send } = this.#parts;
+    const { to } = delivery;
+    // A member of 0.4.0 or earlier reports no `lack`, and would wait for the content.
+    const isSupported = (await inspector.ask(to, {}))?.lack !== undefined;
+    const [first] = isSupported ? await log.read(index + 1, index + 1, 1) : [];
+    if (
+      first === undefined ||
+      !this.#isCurrent(delivery) ||
+      !delivery.isWithheld ||
+      core.termAt(index) <= 0
+    ) {
+      return;
+    }
+    const bytes = Buffer.alloc(0);
+    // Otherwise the entries have a configuration.
+    const { membership, membershipIndex } =
+      later.membershipIndex <= index ? later : { membership: bytes, membershipIndex: 0 };
+    const route = { kind: MessageKind.snapshotChunk, from: core.id, to, term: core.term };
+    const start = { index, indexTerm: core.termAt(index), chain: first.prevChain, timestampMs: 0 };
+    const content = { id: LOG_START_ID, byteLength: 0, offset: 0, bytes };
+    send({
+      ...route,
+      ...start,
+      ...content,
+      membership,
+      membershipIndex,
+      level: core.levelAt(index),
+    });
+    this.#end(delivery, index);
+  }
+
+  /**
+   * A leader that lacks retained entries seeds a voter only if the group cannot commit without it, and only if the voter's log ends
+   * before the retained entries, so that the snapshot replaces no copy of them.
+   */
+  #mustSeed(delivery: Delivery): boolean {
+    const { clock, core, firstRetainedIndex, integrity, options } = this.#parts;
+    const { commitIndex: index, configuration, lastIndex } = core;
+    if (delivery.stalled?.index !== index || index === lastIndex) {
+      delivery.stalled = { index, sinceMs: clock.nowMs() };
+    }
+    return (
+      clock.nowMs() - delivery.stalled.sinceMs > options.electionTimeoutMaxMs &&
+      !configuration.observers.includes(delivery.to) &&
+      Math.max(core.firstIndex, integrity?.replicableIndex ?? 0) > firstRetainedIndex() &&
+      core
+        .progress()
+        .some(({ id, nextIndex }) => id === delivery.to && nextIndex <= firstRetainedIndex())
     );
   }
 

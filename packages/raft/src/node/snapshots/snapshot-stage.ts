@@ -26,7 +26,14 @@ export class SnapshotStage implements SnapshotManagerEvents {
     this.#openedIndex = parts.applies.appliedIndex;
     this.#manager = new SnapshotManager(parts, this);
     this.#installer = new SnapshotInstaller(parts);
-    parts.core.setFirstReplayableIndex(parts.stateMachine.firstReplayableIndex?.() ?? 0);
+    this.#limitReplication();
+  }
+
+  /** A follower that needs earlier entries gets a snapshot. */
+  #limitReplication(): void {
+    const { core, integrity, stateMachine } = this.#parts;
+    const replayable = stateMachine.firstReplayableIndex?.() ?? 0;
+    core.setFirstReplayableIndex(Math.max(replayable, integrity?.replicableIndex ?? 0));
   }
 
   onBuilt(): void {
@@ -97,7 +104,7 @@ export class SnapshotStage implements SnapshotManagerEvents {
       this.#sender.onTick();
     }
     this.#receiver?.onTick(nowMs);
-    core.setFirstReplayableIndex(this.#parts.stateMachine.firstReplayableIndex?.() ?? 0);
+    this.#limitReplication();
     if (log.firstIndex > core.firstIndex) {
       const { firstIndex } = log;
       onInput({ kind: InputKind.headDropped, firstIndex });

@@ -1,0 +1,306 @@
+import { isJoint } from "../../core/membership/membership.ts";
+import type { NodeId } from "../../core/message.ts";
+import { Role } from "../../core/output.ts";
+import type { EntryBatch } from "../../entry/entry-batch.ts";
+import { RaftError } from "../../errors.ts";
+import type { InspectReply } from "../../gen/raft.ts";
+import { type DamagedRange, isCorrupt } from "../../log/raft-log.ts";
+import { drain } from "../../log/snapshot-store.ts";
+import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
+import type { GroupParts } from "../group-parts.ts";
+import { asAsync } from "../state-machine.ts";
+import { FETCH_BYTES } from "./entry-fetch.ts";
+import { Lack } from "./replica-integrity.ts";
+
+/** In election timeouts: the longest pause between attempts, and how long a leader's scrub and its permission are valid. */
+const MAX_PAUSE = 8;
+const SCRUB_LASTS = 30;
+const PERMISSION_LASTS = 5;
+
+interface RepairActions {
+  takeSnapshot(): Promise<unknown>;
+  transferLeadership(to: NodeId): Promise<unknown>;
+  /** Stops the replica for its host to reopen it. */
+  restart(error: RaftError, removesData: boolean): void;
+}
+
+/**
+ * Repairs what `ReplicaIntegrity` has found, by the first of these means that applies:
+ *
+ * 1. Another member has a corrupt range. The replica restarts, and `LogRepair` fetches it.
+ * 2. The leader is complete. With its permission, the replica removes its log and catches up like a new member. It keeps its
+ *    term, its vote and the end of the log: see `RaftLog.remove`.
+ * 3. Otherwise the replica keeps running with all that it has.
+ */
+export class ReplicaRepair<R> {
+  readonly #config: BaseGroupConfig<R>;
+  readonly #deps: GroupDeps;
+  readonly #parts: GroupParts<R>;
+  readonly #actions: RepairActions;
+  #isRunning = false;
+  #locating: Promise<void> | null = null;
+  /** Set while no member that responds can help: the members that do not respond. */
+  #silent: NodeId[] | null = null;
+  /** The leader's last scrub for a rebuild: the commit index at its start, and when it ended. */
+  #scrubbed: { readonly term: number; readonly index: number; endMs: number } | null = null;
+  #permittedUntilMs = -Infinity;
+  /** Cancels the next attempt. */
+  close = (): void => {};
+
+  constructor(
+    config: BaseGroupConfig<R>,
+    deps: GroupDeps,
+    parts: GroupParts<R>,
+    actions: RepairActions,
+  ) {
+    this.#config = config;
+    this.#deps = deps;
+    this.#parts = parts;
+    this.#actions = actions;
+  }
+
+  /** Repeats attempts until nothing is left to repair. Idempotent. */
+  start(): void {
+    if (!this.#isRunning) {
+      this.#isRunning = true;
+      void this.#run().finally(() => (this.#isRunning = false));
+    }
+  }
+
+  /** Handles a failed read of the log. Resolves with the entries before the corruption, if there are any. */
+  async readAfterFailure(
+    error: unknown,
+    firstIndex: number,
+    lastIndex: number,
+    maxBytes: number,
+  ): Promise<EntryBatch[]> {
+    const { integrity } = this.#parts;
+    // A read can span files, and the error names an entry of the corrupt one.
+    const { index = firstIndex, file } =
+      (error as { fault?: { index?: number; file?: string } }).fault ?? {};
+    const isKnown = (gap: DamagedRange): boolean => gap.file === file && gap.lastIndex >= index;
+    if (isCorrupt(error) && !integrity.gaps.some(isKnown)) {
+      await (this.#locating ??= drain(integrity.scrubLog(index, index)).finally(
+        () => (this.#locating = null),
+      ));
+    }
+    this.start();
+    const gap = integrity.gaps.find((each) => each.lastIndex >= firstIndex);
+    if (isCorrupt(error) && gap !== undefined && gap.firstIndex > firstIndex) {
+      return this.#config.log.read(firstIndex, Math.min(lastIndex, gap.firstIndex - 1), maxBytes);
+    }
+    const isLost = firstIndex >= integrity.retainedIndex && integrity.lack() === Lack.entries;
+    throw isLost && this.#config.stateMachine.describeLoss ? this.problem(error) : error;
+  }
+
+  /** Describes an incomplete replica. */
+  problem(cause?: unknown): RaftError {
+    const { core, integrity } = this.#parts;
+    const { retainedIndex, readableIndex, gaps } = integrity;
+    const gap = gaps.find(({ lastIndex }) => lastIndex >= retainedIndex);
+    const first = Math.max(
+      retainedIndex,
+      core.firstIndex > retainedIndex ? 0 : (gap?.firstIndex ?? 0),
+    );
+    const isReadable = readableIndex <= retainedIndex;
+    const last = isReadable ? integrity.baseIndex : readableIndex - 1;
+    const loss = this.#config.stateMachine.describeLoss?.(first, last) ?? {
+      what: `entries ${first} to ${last}`,
+      remedy: `retain only entries after ${last}`,
+    };
+    const what = isReadable ? "a snapshot before its retained entries" : loss.what;
+    const remedy = isReadable
+      ? `reads and writes work, but backups of its entries fail until ${loss.what} expire, or until you ${loss.remedy}`
+      : `to accept the loss, ${loss.remedy}`;
+    const outlook =
+      this.#silent === null
+        ? "it waits for a repair from another replica"
+        : this.#silent.length > 0
+          ? `start node ${this.#silent.join(", ")}, which may be complete; otherwise ${remedy}`
+          : `no replica is complete; ${remedy}`;
+    const { groupId } = this.#config;
+    const reason = `${what}; ${outlook}`;
+    return new RaftError({ code: "DT_RAFT_INCOMPLETE", groupId, reason }, { cause });
+  }
+
+  /**
+   * On the leader: whether a member whose log ends at `lastIndex` may remove it. The leader must have just read its own copy from
+   * disk, and have those entries. All voters must have caught up, so only one at a time is without its log. Never rejects.
+   */
+  async permitsRebuild(nodeId: NodeId, lastIndex: number): Promise<boolean> {
+    const { core, inspector, integrity } = this.#parts;
+    const { clock, logger } = this.#deps;
+    const { groupId, options } = this.#config;
+    const scrubbed = this.#scrubbed;
+    const ageMs = clock.nowMs() - (scrubbed?.endMs ?? 0);
+    if (core.role !== Role.leader || ageMs < 0) {
+      return false;
+    }
+    const { configuration, commitIndex, term } = core;
+    const replies = await inspector.askAll({});
+    const isValid = scrubbed?.term === term && ageMs < SCRUB_LASTS * options.electionTimeoutMinMs;
+    const isCaughtUp = ([id, reply]: [NodeId, InspectReply | null]): boolean => {
+      // A member of 0.4.0 or earlier reports no index.
+      const index = reply?.storedIndex ?? core.progress().find((p) => p.id === id)?.matchIndex;
+      const isNeeded = id === nodeId || configuration.voters.includes(id);
+      return !isNeeded || (reply !== null && (index ?? 0) >= (scrubbed?.index ?? 0));
+    };
+    const isReady =
+      core.term === term &&
+      core.isReadable &&
+      core.configuration === configuration &&
+      !isJoint(configuration) &&
+      integrity.lack() === Lack.nothing &&
+      (replies.get(nodeId)?.lack ?? Lack.nothing) !== Lack.nothing &&
+      [...replies].every(isCaughtUp) &&
+      clock.nowMs() >= this.#permittedUntilMs &&
+      this.#scrubbed === scrubbed;
+    if (isReady && !isValid) {
+      const next = { term, index: commitIndex, endMs: Infinity };
+      this.#scrubbed = next;
+      drain(integrity.scrub()).then(
+        () => (next.endMs = clock.nowMs()),
+        (err: unknown) => {
+          next.endMs = -Infinity;
+          logger.error({ groupId, err }, "failed to scrub a replica");
+        },
+      );
+    }
+    if (!isReady || !isValid || core.durableIndex < lastIndex) {
+      return false;
+    }
+    this.#scrubbed = { term, index: core.lastIndex, endMs: -Infinity };
+    this.#permittedUntilMs = clock.nowMs() + PERMISSION_LASTS * options.electionTimeoutMinMs;
+    return true;
+  }
+
+  /** Rejects a membership change that removes a replica which may have what a remaining one lacks. */
+  async checkRemoval(staying: readonly NodeId[], isForced: boolean): Promise<void> {
+    const { inspector, integrity } = this.#parts;
+    const replies = [...(await inspector.askAll({}))].filter(
+      ([, reply]) => (reply?.storedIndex ?? Infinity) >= integrity.retainedIndex,
+    );
+    const kept = replies.flatMap(([id, reply]) =>
+      staying.includes(id) ? (reply?.lack ?? []) : [],
+    );
+    // A node that is down must stay replaceable while a complete replica remains.
+    const silentLack = isForced || kept.includes(Lack.nothing) ? Infinity : UNKNOWN_LACK;
+    const problems = replies
+      .filter(([id]) => !staying.includes(id))
+      .filter(
+        ([, reply]) =>
+          (reply === null ? silentLack : (reply.lack ?? UNKNOWN_LACK)) < Math.max(...kept),
+      )
+      .map(([id]) => `node ${id} must stay until the incomplete replicas are rebuilt or removed`);
+    if (problems.length > 0) {
+      throw new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
+    }
+  }
+
+  async #run(): Promise<void> {
+    const { availability, core, integrity } = this.#parts;
+    const { clock, logger } = this.#deps;
+    const { groupId, options } = this.#config;
+    for (let round = 0, term = 0; availability.stopped === null && integrity.isFaulty; round++) {
+      round = term === core.term ? round : 0;
+      term = core.term;
+      if (round < MAX_PAUSE || round % MAX_PAUSE === 0) {
+        await this.#attempt().catch((err: unknown) =>
+          logger.warn({ groupId, err }, "failed to repair a replica, retrying"),
+        );
+      }
+      if (availability.stopped === null) {
+        await new Promise<void>((end) => {
+          const timer = clock.setTimer(clock.nowMs() + options.electionTimeoutMinMs, end);
+          this.close = () => clock.clearTimer(timer);
+        });
+      }
+    }
+    this.#silent = null;
+  }
+
+  async #attempt(): Promise<void> {
+    const { core, inspector, integrity } = this.#parts;
+    if (await this.#repairGaps()) {
+      return;
+    }
+    const lack = integrity.lack();
+    if (lack === Lack.nothing) {
+      return;
+    }
+    const replies = [...(await inspector.askAll({}))];
+    const better = replies
+      .filter(([, reply]) => (reply?.storedIndex ?? Infinity) >= integrity.readableIndex - 1)
+      .flatMap(([id, reply]) => (reply === null ? [] : { id, lack: reply.lack ?? UNKNOWN_LACK }))
+      .filter((other) => other.lack < lack)
+      .toSorted((a, b) => a.lack - b.lack);
+    const silent = replies.flatMap(([id, reply]) => (reply === null ? id : []));
+    this.#silent = better.length > 0 ? null : silent;
+    const successor = better.find(({ id }) => core.configuration.voters.includes(id));
+    const { id: rebuildId, lastIndex, leaderId, term } = core;
+    if (core.role === Role.leader && successor !== undefined) {
+      await this.#actions.transferLeadership(successor.id);
+    } else if (integrity.isReopened && better.some(({ id }) => id === leaderId)) {
+      const reply = await inspector.ask(leaderId, { rebuildId, lastIndex });
+      if (reply?.mayRebuild === true && core.term === term && integrity.lack() !== Lack.nothing) {
+        this.#actions.restart(this.problem(), true);
+      }
+    }
+  }
+
+  /** Resolves with true if the replica restarts. It does so only if it can start again: each gap must be covered or available. */
+  async #repairGaps(): Promise<boolean> {
+    const { core, integrity, snapshots } = this.#parts;
+    const { groupId, log, stateMachine } = this.#config;
+    const { gaps } = integrity;
+    const end = gaps.at(-1)?.lastIndex ?? -1;
+    const startsFromSnapshot = snapshots !== null && asAsync(stateMachine)?.store === undefined;
+    const isCovered = (): boolean => startsFromSnapshot && (snapshots.newest?.index ?? 0) > end;
+    if (
+      startsFromSnapshot &&
+      core.appliedIndex > end &&
+      (integrity.needsSnapshot || !isCovered())
+    ) {
+      await this.#actions.takeSnapshot();
+    }
+    integrity.needsSnapshot = false;
+    const mayRestart = integrity.isReopened && stateMachine.lacksSpace !== true;
+    const sources = mayRestart ? await Promise.all(gaps.map((gap) => this.#sourceOf(gap))) : [0];
+    if (!isCovered() && sources.includes(0)) {
+      return false;
+    }
+    gaps.forEach((gap) => log.reportAtOpen?.(gap));
+    const source = sources.find((id) => id !== 0);
+    if (source === undefined) {
+      return false;
+    }
+    if (core.role === Role.leader && core.configuration.voters.includes(source)) {
+      await this.#actions.transferLeadership(source);
+    }
+    const reason = `intact copies of corrupt entries; it restarts to fetch them from node ${source}`;
+    this.#actions.restart(new RaftError({ code: "DT_RAFT_INCOMPLETE", groupId, reason }), false);
+    return true;
+  }
+
+  /** Returns a member that has all entries of a gap, or 0. */
+  async #sourceOf(gap: DamagedRange): Promise<NodeId> {
+    const { groupId, incarnation, nodeId } = this.#config;
+    const wanted = { lastIndex: gap.lastIndex, maxBytes: FETCH_BYTES, incarnation };
+    for (const { nodeId: peer } of this.#parts.core.configuration.members) {
+      let last = peer === nodeId ? null : { lastIndex: gap.firstIndex - 1, chain: gap.prevChain };
+      while (last !== null && last.lastIndex < gap.lastIndex) {
+        const request = { ...wanted, firstIndex: last.lastIndex + 1, prevChain: last.chain };
+        // The next attempt asks an unreachable member again.
+        const found = await this.#deps.transport.fetch?.(groupId, peer, request).catch(() => null);
+        last = found?.batches.at(-1) ?? null;
+      }
+      if (last?.chain === gap.chain) {
+        return peer;
+      }
+    }
+    return 0;
+  }
+}
+
+/** A member of 0.4.0 or earlier does not report what it lacks. */
+const UNKNOWN_LACK = 0.5;
