@@ -35,7 +35,7 @@ it(
   { timeout: 600_000 },
   async () => {
     // The limits on logs and histories are small, so that this load reaches them within weeks.
-    const aging = await startAgingNode({ snapshotTailEntries: 10, tailBytes: 64 << 10 });
+    const aging = await startAgingNode({ snapshotTailEntries: 10 });
     const { mq, dataDir, node } = aging;
     const kv = new KvClient(mq.raft, { groupId: 1 });
     const admin = new TopicAdmin(mq.raft);
@@ -84,10 +84,11 @@ it(
     }
     const growth = (name: keyof typeof half) =>
       expect.poll(async () => (await measure(dataDir))[name] - half[name], { interval: 500 });
+    await aging.pass(0);
     await growth("files").toBeLessThan(30);
     await growth("disk").toBeLessThan(MIB / 2);
     await growth("heap").toBeLessThan(4 * MIB);
-    await growth("buffers").toBeLessThan(4 * MIB);
+    await growth("buffers").toBeLessThan(2 * MIB);
     await expect.poll(() => groups.describe("loader")).toMatchObject({ partitions: [] });
     expect(await mq.describe("forever")).toMatchObject([{ startOffset: 0, nextOffset: 123 }]);
     await worker.close();

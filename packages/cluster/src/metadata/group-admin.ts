@@ -206,8 +206,8 @@ export class GroupAdmin {
       return known.entry;
     }
     const entry = decodeGroupEntry(groupId, value);
-    // Copied, because a slice would keep the whole response in memory.
-    this.#decoded.set(groupId, { value: Buffer.from(value), entry });
+    // Copied, because a slice would keep the whole response in memory, and `Buffer.from` a whole pool.
+    this.#decoded.set(groupId, { value: Buffer.alloc(value.length, value), entry });
     return entry;
   }
 
