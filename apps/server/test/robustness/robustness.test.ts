@@ -3,6 +3,7 @@ import { SEED, seededIntegers, TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import type { ClusterAdmin } from "../../src/index.ts";
 import { startWorkloads, untilProgress } from "./all-workloads.ts";
+import { ArchiveLoad, readEveryReplica } from "./archive-load.ts";
 import { FAULTS } from "./faults.ts";
 import { SecuredCluster } from "./secured-cluster.ts";
 import type { Workload } from "./workload.ts";
@@ -22,6 +23,8 @@ test(
     }
     const { cluster } = secured;
     const { admin, workloads, visitors } = await startWorkloads(secured);
+    const archive = await ArchiveLoad.start(secured);
+    workloads["archived messages"] = archive;
     const rounds: string[] = [];
     onTestFinished(({ task }) => {
       if (task.result?.state === "fail") {
@@ -37,6 +40,8 @@ test(
         const [name, start] = faults.splice(below(faults.length), 1)[0]!;
         const node = cluster.node(1 + below(cluster.nodes.length));
         rounds.push(`${new Date().toISOString()} ${name} at node ${node.nodeId}`);
+        // Only the first two nodes get flipped bits, so that one copy stays intact.
+        await archive.corrupt(cluster.node(1 + (rounds.length % 2)));
         const end = await start(node, secured);
         await visitors.rotate(rounds.length);
         await pause(below(FAULT_MS));
@@ -45,7 +50,16 @@ test(
       }
     } while (performance.now() < endMs);
 
+    // The clients know only the first three addresses, so one node is replaced, once.
+    rounds.push(`${new Date().toISOString()} replacement of node 3`);
+    await archive.corrupt(cluster.node(1));
+    const { nodeId, host, port } = await cluster.startJoining();
+    await admin.replaceNode(3, { nodeId, host, port });
+    await cluster.node(3).kill("SIGKILL");
+    await untilRecovered(admin, workloads);
+
     await Promise.all(Object.values(workloads).map((workload) => workload.check()));
+    await readEveryReplica(secured);
     const counts = Object.entries(workloads).map(([name, each]) => `${name} ${each.acknowledged}`);
     await context.annotate(`${rounds.length} faults; acknowledged: ${counts.join(", ")}`);
   },
@@ -58,6 +72,8 @@ async function untilRecovered(
 ): Promise<void> {
   await untilProgress(workloads);
   const unhealthy = async () =>
-    (await admin.look()).groups.filter(({ outlook }) => outlook.advice !== "" || outlook.spare < 0);
+    (await admin.look()).groups.filter(
+      ({ outlook, problems }) => problems.length > 0 || outlook.advice !== "" || outlook.spare < 0,
+    );
   await expect.poll(unhealthy, { interval: 500 }).toEqual([]);
 }
