@@ -36,7 +36,7 @@ async function start(size: number, replicas = size) {
   const nodes = new Map<number, RunningNode<ReturnType<typeof addBroker>>>();
   const warnings: string[] = [];
   const dataDir = (id: number): string => join(directory, String(id));
-  const up = async (nodeId: number): Promise<void> => {
+  const up = async (nodeId: number, scrubs = false): Promise<void> => {
     const warn = (_: object, text: string): void => void warnings.push(`${nodeId}: ${text}`);
     nodes.set(
       nodeId,
@@ -48,7 +48,7 @@ async function start(size: number, replicas = size) {
         setup: addBroker,
         group: { ...QUICK, tailBytes: 1, maxEntryBytes: 64 << 10 },
         storage: { segmentBytes: 128 << 10 },
-        scrubBytesPerSecond: 0,
+        scrubBytesPerSecond: scrubs ? undefined : 0,
         logger: { debug() {}, info() {}, warn, error: warn },
       }),
     );
@@ -117,7 +117,9 @@ async function start(size: number, replicas = size) {
     admin: () => new ClusterAdmin(nodes.get(1)!.client.raft, { timeoutMs: TIMEOUT_MS }),
     trim: (before: number) =>
       new TopicAdmin(nodes.get(1)!.client.raft, { timeoutMs: TIMEOUT_MS }).trim("t", 0, before),
-    quiescent: (id: number) => nodes.get(id)!.raft.quiescentGroups,
+    isQuiescent: (id: number) =>
+      nodes.get(id)!.raft.quiescentGroups === nodes.get(id)!.raft.groups().length,
+    lastScrubMs: (id: number) => nodes.get(id)!.health.lastScrubMs,
     scrub: async (id: number) => {
       let total = 0;
       for await (const bytes of group(id)!.scrub()) {
@@ -180,18 +182,18 @@ test("a consumer gets every message although each replica has another corrupt on
   expect(warnings.join()).not.toContain("rebuilding");
 });
 
-test("a scrub repairs a record, a frame and a header, and wakes no intact replica", async () => {
-  const { corrupt, dataDir, files, scrub, warnings, quiescent } = await start(3);
-  await until(() => quiescent(2) > 0);
-  const before = quiescent(2);
-  expect(await scrub(2)).toBeGreaterThan(COUNT * 20_000);
-  expect(quiescent(2)).toBeGreaterThanOrEqual(before);
+test("the scrubber repairs a record, a frame and a header, and wakes no intact replica", async () => {
+  const { corrupt, dataDir, files, scrub, warnings, isQuiescent, down, up, lastScrubMs } =
+    await start(3);
+  await until(async () => isQuiescent(2) && (await scrub(2)) > COUNT * 20_000 && isQuiescent(2));
   expect(warnings.join()).not.toContain("corrupt");
+  await down(2);
+  await up(2, true);
   const [first, second] = files(2, "log/*.log");
   flip(first!, 40);
   flip(second!, 4096 + 5);
   corrupt(2, 22);
-  await scrub(2);
+  await until(() => lastScrubMs(2) > 0);
   const damage = async () =>
     (await verifyLogs([dataDir(2)])).flatMap(({ copies }) => copies[0]?.damage ?? []);
   await expect.poll(damage, { interval: 300 }).toEqual([]);

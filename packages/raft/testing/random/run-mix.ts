@@ -26,14 +26,14 @@ export interface MixReport {
  * Runs complete groups with snapshots, compaction, membership changes, leadership transfers and session
  * retries, under crashes, stalls, partitions and disk failures. Like `runRandom`, it then checks
  * availability, equal states and linearizability. A run is rejected unless it had a membership change,
- * a restored snapshot, a retried call, and a deduplicated or expired call. With every third seed, the logs retain entries and
+ * a restored snapshot, a retried call, and a deduplicated or expired call. With `retention`, the logs retain entries and
  * snapshots become corrupt.
  */
 export async function runMix(
   seed: number,
   onLine: ((line: string) => void) | null = null,
+  retention: boolean = false,
 ): Promise<MixReport> {
-  const retention = seed % 3 === 0;
   const groups = new SimGroups(seed, {
     snapshots: true,
     members: true,

@@ -9,6 +9,8 @@ export type SeedFocus = (typeof SEED_FOCUSES)[number];
 
 /** One in this many consecutive seeds is a mixed run. */
 const MIX_EVERY = 10;
+/** One in this many mixed runs retains entries. */
+const RETENTION_EVERY = 3;
 
 /** The options of `runSeed`. */
 export interface SeedOptions {
@@ -24,7 +26,7 @@ export async function runSeed(
   { focus = null, onLine }: SeedOptions = {},
 ): Promise<RunReport | MixReport> {
   if (focus === "mix" || (focus === null && seed % MIX_EVERY === 0)) {
-    return runMix(seed, onLine);
+    return runMix(seed, onLine, seed % RETENTION_EVERY === 0);
   }
   return runRandom(seed, onLine === undefined ? { focus } : { focus, onLine });
 }
