@@ -113,7 +113,8 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   if (!isJson && layout !== null && weakParts.length > 0) {
     await print(stdout, formatWeakParts(weakParts, layout.nodes.size));
   }
-  if (!isJson && scrubs.length > 0) {
+  // Scripts expect nothing after the table of a healthy cluster.
+  if (!isJson && scrubs.length > 0 && (stdout.isTTY === true || problems.length > 0)) {
     const ages = scrubs.map(({ nodeId, ageMs }) => `${span(ageMs)} ago on node ${nodeId}`);
     await print(stdout, `last full scrub: ${ages.join(", ")}\n`);
   }
