@@ -2,7 +2,7 @@ import { is, type Rule } from "@dt/codec/internal";
 
 /*
  * A restore or a recovery starts a new history of a partition, which reuses the offsets of the lost messages. An offset therefore
- * names a message only together with a *history term*: the first raft term of the history in which it was obtained, or 0 for the
+ * names a message only together with a *history term*: the start, in seconds, of the history in which it was obtained, or 0 for the
  * first history. Later histories have higher terms. See docs/internals/work-queues.md.
  */
 

@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   applyRecovery,
   ClusterAdmin,
@@ -144,6 +145,23 @@ test("a running group skips nothing and its successor repeats nothing, with or w
   const next = follow(mq.group("g", "t", QUIET));
   const last = await send("last", 1);
   await expect.poll(() => next.texts).toEqual(last);
+});
+
+test("a consumer skips nothing if the backup of a recent history is restored twice", async () => {
+  const { mq, save, restore, send } = await start();
+  await save();
+  await restore();
+  await save();
+  using consumer = mq.consumer("t", { ...QUIET, from: "earliest" });
+  const seen = follow(consumer);
+  const sent: string[] = [];
+  for (const count of [2, 5]) {
+    // History terms have a resolution of one second.
+    await sleep(2000);
+    await restore();
+    sent.push(...(await send(`of ${count}`, count)));
+    await expect.poll(() => seen.texts).toEqual(sent);
+  }
 });
 
 test("a node that is no administrator tells the consumer groups about a new history", async () => {

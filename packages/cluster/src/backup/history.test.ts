@@ -30,6 +30,14 @@ describe("the history id of a restore", () => {
     expect(() => readHistory("first", RESTORED)).toThrow("DT_SERVER_ARGUMENT");
   });
 
+  it("yields rising revisions for restores that are a minute apart, whichever backup they use", () => {
+    const at = (minute: number, saved: number) =>
+      firstRevision(newHistory(RESTORED, NOW_MS + minute * 60_000), saved);
+    const recent = at(0, 5000) + 100;
+    expect(at(2, recent)).toBeGreaterThan(at(1, recent) + 1_000_000);
+    expect(at(3, 5000)).toBeGreaterThan(at(2, recent) + 1_000_000);
+  });
+
   it("yields revisions above those of every earlier restore, even with a wrong clock", () => {
     const first = firstRevision(newHistory(RESTORED, NOW_MS), 5000);
     expect(first).toBeGreaterThan(1_000_000_000);

@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
+import { historyRevision } from "@dt/kv/internal";
 import type { Member } from "@dt/raft";
 import { formatAddress } from "../address.ts";
 import { argumentError } from "../errors.ts";
@@ -17,11 +18,6 @@ export interface RestoredCluster {
 const TIME_BYTES = 6;
 const RANDOM_BYTES = 6;
 const HISTORY = /^[0-9a-f]{32}$/;
-
-/** More writes than a cluster can execute in a millisecond. */
-const REVISIONS_PER_MS = 1000;
-/** Guards against a wrong clock: more writes than are likely to have happened since the backup. */
-const LEAST_DISTANCE = 1_000_000_000;
 
 /** Creates a 16-byte history id. */
 export function newHistory(restored: RestoredCluster, nowMs: number): Buffer {
@@ -52,8 +48,7 @@ export function readHistory(text: string, restored: RestoredCluster): Buffer {
  * every node. It exceeds the revisions of all earlier histories, including those written after the backup.
  */
 export function firstRevision(history: Buffer, revision: number): number {
-  const fromTime = startOf(history) * REVISIONS_PER_MS;
-  return Math.max(fromTime, revision + LEAST_DISTANCE);
+  return historyRevision(revision, startOf(history));
 }
 
 /** The time of the first node's restore. */

@@ -168,13 +168,13 @@ async function* renewParts(
   }
 }
 
-/** Keys from before a recovery are further behind than this. Moving them past all revisions would soon exceed 2^53. */
-const MAX_REVISION_SPAN = 1e12;
+/** Keys from before a recovery are further behind than this. Moving them past all revisions would put the tree ahead of the clock. */
+const MAX_REVISION_SPAN = 1e6;
 
 function distanceOf(tree: TreeSurvey, historyId: Buffer): number {
   const { revision, directory, highestRevision, lowestRevision } = tree;
-  const isRecovered = highestRevision - lowestRevision > MAX_REVISION_SPAN;
-  const lowest = isRecovered ? Math.min(revision, directory.revision) : lowestRevision;
+  const isWide = highestRevision - lowestRevision > MAX_REVISION_SPAN;
+  const lowest = isWide ? Math.min(revision, directory.revision) : lowestRevision;
   return firstRevision(historyId, highestRevision) - lowest;
 }
 

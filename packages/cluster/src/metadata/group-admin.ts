@@ -594,10 +594,13 @@ function idAfterLost(
   listed: readonly ListedGroup[],
   history: { readonly startMs: number } | undefined,
 ): number {
+  if (history !== undefined) {
+    return historyTerm(0, history.startMs);
+  }
   // Below `NEW_HISTORY_LEVEL`, only the entries record the history.
   return listed.reduce(
     (id, { entry }) => (entry instanceof ServerError ? id : Math.max(id, entry.firstTerm ?? 0)),
-    history === undefined ? 0 : historyTerm(0, history.startMs),
+    0,
   );
 }
 

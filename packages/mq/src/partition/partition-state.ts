@@ -1,6 +1,7 @@
 // Hot path: per batch. Bench: apps/bench mq. No closures, no promises, no views.
 import { readUint64 } from "@dt/codec";
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
+import { historyTerm } from "@dt/raft/internal";
 import type { HistoryStart } from "@dt/raft/internal";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
 import { COMPACTION_LEVEL, EntryKind } from "../command/numbers.ts";
@@ -78,8 +79,11 @@ export class PartitionState implements StateMachine<number> {
 
   /** No entry's result depends on the histories, so replicas of all feature levels record them. @internal */
   startHistory({ term, timestampMs, isLate }: HistoryStart): void {
-    if (!isLate && term > historyTermOf(this.histories)) {
-      this.histories = [...this.histories, { term, offset: this.nextOffset, timestampMs }];
+    const last = historyTermOf(this.histories);
+    if (!isLate && term > last) {
+      // Soon after another history, the raft term is ahead of the clock. A later restore could repeat it, or fall below it.
+      const own = Math.max(last + 1, Math.min(term, historyTerm(0, timestampMs)));
+      this.histories = [...this.histories, { term: own, offset: this.nextOffset, timestampMs }];
     }
   }
 
