@@ -214,7 +214,7 @@ test("a drill on copies of several nodes does not displace the originals", async
   expect([...site.failures]).toEqual([]);
 });
 
-test("the abandoned majority of one group stops leading it, and its nodes keep running", async () => {
+test("the abandoned majority of one group stops leading it, and is rebuilt when it is added again", async () => {
   const site = await Site.start(3);
   await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
   const tree = site.tree(2);
@@ -230,6 +230,7 @@ test("the abandoned majority of one group stops leading it, and its nodes keep r
 
   await site.start(1, 2);
   await site.tree(2).put("old", "1");
+  await site.replicated(2);
   await expect(tree.get("old", { timeoutMs: 1000 })).rejects.toThrow("DT_RAFT_NO_LEADER");
   await site.start(3);
   await tree.put("new", "1");
@@ -240,6 +241,14 @@ test("the abandoned majority of one group stops leading it, and its nodes keep r
   const terms = [1, 2].map((id) => site.group(id, 2)?.status().term ?? 0);
   expect(Math.max(...terms)).toBeLessThan(1000);
   expect([await tree.get("old"), await tree.get("later")]).toMatchObject([null, { kind: "value" }]);
+
+  const admin = site.admin();
+  await until("the new members", async () => (await admin.widen()).length > 0);
+  await tree.put("newer", "1");
+  await site.replicated(2);
+  await site.stop(3);
+  expect([await tree.get("old"), await tree.get("new")]).toMatchObject([null, { kind: "value" }]);
+  expect(readdirSync(join(site.dataDir(1), "dropped"))).toHaveLength(1);
   expect([...site.failures]).toEqual([]);
 });
 

@@ -4,6 +4,7 @@ export { canReplay, loadStore, replayLog } from "./node/recovery/replay-log.ts";
 export { nameCommands } from "./transport/wire/command-names.ts";
 export { pooledBytes } from "./entry/batch-memory.ts";
 export {
+  DiscardedEntryError,
   historyTerm,
   NEW_HISTORY_LEVEL,
   startsHistory,

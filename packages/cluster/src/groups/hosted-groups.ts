@@ -7,10 +7,12 @@ import {
   type RaftServer,
   type Logger,
 } from "@dt/raft";
+import { DiscardedEntryError } from "@dt/raft/internal";
 import type { DataDirectory, FileLogOptions } from "@dt/raft-log-file";
 import { addBackupService } from "../backup/backup-service.ts";
 import { FIRST_WITNESS, type GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { DroppedFiles } from "../recovery/dropped-files.ts";
 import { groupOptionsOn, type GroupLimits } from "../node/group-limits.ts";
 import { logRecovery } from "../node/recovery-log.ts";
 import { requireFreeFiles } from "./free-files.ts";
@@ -60,6 +62,8 @@ export class HostedGroups {
   readonly #kinds: GroupKinds;
   /** The replicas whose `onStopped` has not been called. */
   readonly #opened = new Map<number, Opened>();
+  /** The failed replicas that have entries which a recovery has discarded. */
+  readonly #outdated = new Set<number>();
   /** The number of groups that are starting. */
   #starting = 0;
 
@@ -86,6 +90,9 @@ export class HostedGroups {
     start: GroupStart,
     events: GroupEvents,
   ): Promise<RaftGroup<never>> {
+    if (this.#outdated.has(groupId)) {
+      await this.#setAside(groupId);
+    }
     // A replica that has failed may still hold the log and its own files open.
     await this.#stop(groupId, "failed");
     requireFreeFiles(this.#data.path, this.#starting);
@@ -107,6 +114,18 @@ export class HostedGroups {
       await this.#release(groupId, "failed");
       throw error;
     }
+  }
+
+  /** Saves a replica's files for inspection, and empties it so that the leader of the new history can fill it. */
+  async #setAside(groupId: number): Promise<void> {
+    await this.#raft.removeGroup(groupId, { keepData: true });
+    const dropped = new DroppedFiles(this.#data.path);
+    await dropped.save(groupId, (file) => (file === "status" ? "copy" : "link"));
+    await this.remove(groupId);
+    this.#logger.warn(
+      { groupId, savedIn: dropped.path },
+      "rebuilding a replica of an earlier history",
+    );
   }
 
   #callKind(groupId: number, entry: GroupEntry): Opened {
@@ -163,7 +182,12 @@ export class HostedGroups {
         // Every node supports the config group's feature level. A higher one would lock out a slow
         // node during a rolling upgrade.
         assumedLevel: this.#raft.group(CONFIG_GROUP_ID)?.status().level ?? 0,
-        ...events,
+        onFailed: (error) => {
+          if (error.cause instanceof DiscardedEntryError) {
+            this.#outdated.add(groupId);
+          }
+          events.onFailed(error);
+        },
         onLeading: (term) => {
           made.onLeading?.(term);
           events.onLeading(term);
@@ -204,6 +228,7 @@ export class HostedGroups {
     await this.#data.snapshots(groupId).removeAll();
     // Last, because removing the log makes the data directory forget the group.
     await log.remove();
+    this.#outdated.delete(groupId);
   }
 
   /** Call it after the raft server has closed. Never rejects. */

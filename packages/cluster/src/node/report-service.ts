@@ -123,8 +123,10 @@ async function takeOver(reconciler: GroupReconciler, groupId: number): Promise<n
 function toReported(report: GroupReport): ReportedGroup {
   const { groupId, kind, incarnation, phase, problem, voters, leaderId, status } = report;
   const code = problem !== null && "code" in problem ? String(problem.code) : "";
-  // These two errors only name the entry. Their cause is the state machine's explanation.
-  const hasCause = code === "DT_RAFT_APPLY_FAILED" || code === "DT_RAFT_RESTORE_FAILED";
+  // The explanation of these errors is in their cause.
+  const hasCause = ["DT_RAFT_APPLY_FAILED", "DT_RAFT_RESTORE_FAILED", "DT_RAFT_INTERNAL"].includes(
+    code,
+  );
   const reason = `${problem?.message ?? ""}${hasCause ? `: ${messageOf(problem?.cause)}` : ""}`;
   const { divergedIndex = 0 } = status ?? {};
   return {

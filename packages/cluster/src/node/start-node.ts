@@ -394,7 +394,10 @@ class NodeHost {
         isAudited: retentionMs > 0,
         dataDir: directory.path,
         problem: recoveryProblem,
-        restart,
+        restart: () => {
+          logger.warn({}, "restarting to apply a cluster recovery");
+          restart();
+        },
       });
     }
     addWitnessService(commands, group, stateMachine);

@@ -120,13 +120,19 @@ function describeGroups({
       .groups()
       .filter(({ stopped }) => stopped === null)
       .map((group) => {
-        const { nodeId, groupId, incarnation, configuration, lastTerm: term } = group;
+        const {
+          nodeId,
+          groupId,
+          incarnation,
+          configuration,
+          lastTerm: term,
+          logLevel: level,
+        } = group;
         const {
           lastIndex: index,
           lastTimestampMs: timestampMs,
           heardCommitIndex,
           leaderId,
-          level,
         } = group.status();
         return {
           nodeId,

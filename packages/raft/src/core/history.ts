@@ -38,3 +38,10 @@ export function historyTerm(term: number, wallMs: number): number {
 export function startsHistory(previousTerm: number, term: number): boolean {
   return term >= MIN_TERM && term - previousTerm >= FORCED_TERMS;
 }
+
+/** Stops a replica that has committed an entry which a new history has discarded. It can continue only without its data. */
+export class DiscardedEntryError extends Error {
+  constructor(index: number) {
+    super(`this replica has committed entry ${index}, which a recovery has discarded`);
+  }
+}

@@ -2,6 +2,7 @@ import { type Clock, type FiberGroup, toPromise } from "@dt/fiber";
 import type { ConfigRequest, MemberTarget } from "../core/membership/config-request.ts";
 import { FIRST_INCARNATION } from "../core/log/log-state.ts";
 import type { Message, NodeId } from "../core/message.ts";
+import { DiscardedEntryError } from "../core/history.ts";
 import { Role } from "../core/output.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import type { SessionCallId } from "../entry/session-prefix.ts";
@@ -433,6 +434,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     }
   }
 
+  /** The feature level of this node's log, including the entries that it has not applied. @internal */
+  get logLevel(): number {
+    return this.#parts.core.level;
+  }
+
   /** The term of the last entry in this node's log. @internal */
   get lastTerm(): number {
     return this.#parts.core.lastTerm;
@@ -692,7 +698,10 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     }
   }
 
-  #failInside(cause: unknown): void {
+  #failInside(error: unknown): void {
+    // The error of a turn is wrapped in that of its fiber.
+    const cause =
+      error instanceof Error && error.cause instanceof DiscardedEntryError ? error.cause : error;
     this.#fail(new RaftError({ code: "DT_RAFT_INTERNAL", groupId: this.groupId }, { cause }));
   }
 

@@ -10,7 +10,7 @@ import { type Append, type Heartbeat, MessageKind, type NodeId } from "../messag
 import { Role } from "../output.ts";
 import { becomeFollower } from "../election/role.ts";
 import { leaderHeard, promiseMs } from "../election/timing.ts";
-import { startsHistory } from "../history.ts";
+import { DiscardedEntryError, startsHistory } from "../history.ts";
 
 export function onAppend(s: CoreState, append: Append): void {
   if (append.term < s.term) {
@@ -102,10 +102,14 @@ function isPrevMatching(s: CoreState, append: Append): boolean {
 /** Stops a replica that has committed another entry at `index`, which a new history has discarded. */
 export function assertCommitted(s: CoreState, index: number, term: number): void {
   const ownTerm = s.log.termAt(index);
-  invariant(
-    ownTerm < 0 ? !startsHistory(s.log.runs.prevTerm, term) : ownTerm === term,
-    "a leader has every committed entry",
-  );
+  if (ownTerm < 0 ? startsHistory(s.log.runs.prevTerm, term) : ownTerm !== term) {
+    failConflict(s, index, "a leader has every committed entry");
+  }
+}
+
+function failConflict(s: CoreState, index: number, claim: string): never {
+  invariant(sharedCommitIndex(s) === 0, claim);
+  throw new DiscardedEntryError(index);
 }
 
 /** The commit index, if the leader is certain to have those entries. The leader of a later history may lack them. */
@@ -142,7 +146,9 @@ function takeBatch(s: CoreState, batch: EntryBatch): void {
   const part = sliceBatch(batch, from, batch.lastIndex);
   let isReconfigured = false;
   if (from <= log.lastIndex) {
-    invariant(from > s.commitIndex, "a committed entry is never truncated");
+    if (from <= s.commitIndex) {
+      failConflict(s, from, "a committed entry is never truncated");
+    }
     log.truncate(from, part.prevChain);
     s.writes.truncated(from);
     isReconfigured = s.configs.truncate(from);
