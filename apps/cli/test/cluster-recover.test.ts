@@ -136,6 +136,13 @@ test("a plan names the logs that it cannot compare, also after a crash of the su
   const { stderr } = await dt("cluster recover");
   expect(stderr).toMatch(/^10 +tree +continues on node 3 .*node 4 has not opened its log/mu);
   expect(stderr).toContain('; group 10 will ignore its log on node 4"');
+  expect(stderr).not.toContain("WARNING");
+  await expect
+    .poll(() => dt("cluster status"), { interval: 1000 })
+    .toMatchObject({
+      stdout: expect.stringContaining("group 10: no leader"),
+      stderr: expect.stringContaining("dt cluster recover"),
+    });
 });
 
 test("a node drops a recovery that an earlier process has only staged", async () => {

@@ -30,6 +30,7 @@ import {
 import { withClient } from "../client/connect.ts";
 
 const STATUS_TIMEOUT_MS = 2000;
+const ELECTION_MS = 3000;
 
 export function registerStatusCommand(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "status")
@@ -73,7 +74,7 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   const underReplicated = underReplicatedIn(reports);
   const weakParts = layout === null ? [] : weakPartsOf(layout);
   const all = layout?.reports ?? reports;
-  const warnings = warningsOf(all, layout?.down ?? []);
+  const warnings = [...warningsOf(all, layout?.down ?? []), ...describeLeaderless(reports)];
   const failedRollouts = failedRolloutsOf(all);
   const scrubs = all.flatMap(({ nodeId, health }) =>
     health?.scrubAgeMs === undefined ? [] : { nodeId, ageMs: health.scrubAgeMs },
@@ -110,7 +111,7 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   if (!isJson && underReplicated.length > 0) {
     await print(stdout, formatUnderReplicated(underReplicated));
   }
-  if (!isJson && layout !== null && weakParts.length > 0) {
+  if (!isJson && layout !== null && weakParts.length > 0 && view.leader !== null) {
     await print(stdout, formatWeakParts(weakParts, layout.nodes.size));
   }
   // Scripts expect nothing after the table of a healthy cluster.
@@ -121,9 +122,23 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   if (view.leader === null) {
     const reachable = view.nodes.filter((node) => node.isReachable).length;
     await print(stderr, `dt: no leader; ${reachable} of ${view.nodes.length} nodes respond\n`);
+    if (reachable > 0) {
+      await print(stderr, "  if a majority is permanently lost, run dt cluster recover\n");
+    }
     context.advice ??= adviceOnAddresses(view);
     context.exitCode = CliExit.unavailable;
   }
+}
+
+/** Names the groups whose replicas on these nodes have all been without a leader for longer than an election takes. */
+function describeLeaderless(reports: readonly NodeReport[]): string[] {
+  const running = reports.flatMap(({ groups }) =>
+    groups.filter(({ phase }) => phase === "running"),
+  );
+  const ids = [...Map.groupBy(running, ({ groupId }) => groupId)].flatMap(([groupId, replicas]) =>
+    replicas.every(({ leaderlessMs }) => leaderlessMs > ELECTION_MS) ? groupId : [],
+  );
+  return ids.length === 0 ? [] : [`${nameGroups(ids)}: no leader; see dt cluster groups`];
 }
 
 function describeFailedRollout(namespace: string): string {

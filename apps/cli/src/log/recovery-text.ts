@@ -120,10 +120,10 @@ function consumerSteps({ groups, offsets }: RecoveryPlan): (string | false)[] {
     groups.some(isShortened) &&
       "restart the consumers of 0.4.0 or earlier that have no committed offset: such a consumer may hold an offset after the end of a recovered partition",
     offsets.unchecked.length > 0 &&
-      "before producers and consumers start, run dt mq group describe GROUP for each group in dt mq group list. Where the offset is above the end, run:",
+      "below feature level 5, before producers and consumers start, run dt mq group describe GROUP for each group in dt mq group list. Where the offset is above the end, run:",
     ...offsets.unchecked.map(
-      ({ topic, partition, end }) =>
-        `  dt mq seek GROUP ${topic} --partition ${partition ?? "N"} --to ${end ?? "latest"}`,
+      ({ groupId, topic, partition, end }) =>
+        `  dt mq seek GROUP ${topic} --partition ${partition ?? "N"} --to ${end ?? "latest"}${partition === null ? `\n    (N is the partition of group ${groupId} in dt mq topic describe)` : ""}`,
     ),
     emptied.length > 0 &&
       `the committed offsets in group ${emptied.join(", ")} are lost. Before producers start, run for each consumer group that dt mq group list lacks: dt mq seek GROUP TOPIC --to earliest`,
