@@ -33,6 +33,9 @@ it("creates a topic, and prints the messages that were sent", async () => {
   const described = await dt(["topic", "describe", "orders", "-o", "json"]);
   const { partitions } = JSON.parse(described.stdout) as { partitions: object[] };
   expect(partitions).toMatchObject([{ startOffset: 0, nextOffset: 5001 }]);
+  const table = ["topic", "describe", "orders"];
+  expect((await dt(table)).stdout).toMatch(/MESSAGES +BYTES\n/u);
+  expect((await dt(table, { isTerminal: true })).stdout).toContain("DISK BYTES");
   expect(
     (await dt(["topic", "trim", "orders", "--partition", "0", "--before", "5000"])).stdout,
   ).toBe("partition 0 starts at offset 5000\n");

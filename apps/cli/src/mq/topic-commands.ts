@@ -227,6 +227,8 @@ async function describeTopic(
     await print(stdout, formatJson({ name, ...entry, wantedReplicas, partitions }));
     return;
   }
+  // Scripts expect the bytes in the last column.
+  const onTerminal = <T>(cell: T): T[] => (stdout.isTTY === true ? [cell] : []);
   const rows = summaries.map(
     ({ startOffset, nextOffset, bytes, messages, diskBytes }: PartitionSummary, at) => [
       at,
@@ -235,10 +237,18 @@ async function describeTopic(
       nextOffset,
       messages ?? nextOffset - startOffset,
       bytes,
-      diskBytes ?? "?",
+      ...onTerminal(diskBytes ?? "?"),
     ],
   );
-  const head = ["partition", "group", "first", "next", "messages", "bytes", "disk bytes"];
+  const head = [
+    "partition",
+    "group",
+    "first",
+    "next",
+    "messages",
+    "bytes",
+    ...onTerminal("disk bytes"),
+  ];
   await print(stdout, formatTable(head, rows));
 }
 
