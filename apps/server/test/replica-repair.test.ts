@@ -9,6 +9,7 @@ import {
   type RunningNode,
 } from "@dt/cluster";
 import { checkReplicas } from "@dt/cluster/internal";
+import type { GroupOptions } from "@dt/raft";
 import { DataDirectory, repairLogs, verifyLogs } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
@@ -26,7 +27,7 @@ const offsets = (from: number, end = COUNT): number[] =>
   Array.from({ length: end - from }, (_, at) => from + at);
 
 /** The topic `t` has 30 messages in several files, and a snapshot after every tenth. Node 1 leads. No entry stays in memory. */
-async function start(size: number, replicas = size) {
+async function start(size: number, replicas = size, options: GroupOptions = {}) {
   const directory = scratchDirectory();
   const members = (await freePorts(size)).map((port, at) => ({
     nodeId: at + 1,
@@ -46,7 +47,7 @@ async function start(size: number, replicas = size) {
         members,
         dataDir: dataDir(nodeId),
         setup: addBroker,
-        group: { ...QUICK, tailBytes: 1, maxEntryBytes: 64 << 10 },
+        group: { ...QUICK, ...options, tailBytes: 1, maxEntryBytes: 64 << 10 },
         storage: { segmentBytes: 128 << 10 },
         scrubBytesPerSecond: scrubs ? undefined : 0,
         logger: { debug() {}, info() {}, warn, error: warn },
@@ -264,6 +265,17 @@ test("the only replica names the lost offsets, restarts, and continues after a t
   await trim(12);
   await expect.poll(() => seen.offsets).toEqual([...offsets(0, 9), ...offsets(12, COUNT + 1)]);
   expect(problem(1)).toBe("");
+});
+
+test("a gap that no member can fill does not prevent a rollback at level 4", async () => {
+  const { corrupt, dataDir, down, groupId, problem, scrub } = await start(1, 1, { maxLevel: 4 });
+  corrupt(1, 2);
+  await scrub(1);
+  await expect.poll(() => problem(1)).toContain("no replica is complete");
+  await down(1);
+  await using data = await DataDirectory.open({ path: dataDir(1), clusterId: "test", nodeId: 1 });
+  await using log = data.log(groupId);
+  expect((await log.open()).damaged ?? []).toEqual([]);
 });
 
 test("a new replica waits until the loss is accepted, and then needs no snapshot before the messages", async () => {

@@ -543,12 +543,15 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const { voters, observers } = target;
     const next = { voters: voters.map(nodeIdOf), observers: observers.map(nodeIdOf) };
     const members = [...voters, ...observers];
-    const beganMs = this.#deps.clock.nowMs();
+    let beganMs = this.#deps.clock.nowMs();
     const { mayReturn = false } = options ?? {};
     const wanted = { next, members, mayReturn };
     await checkNewMembers(this.#entrySource, this.#deps.transport, wanted, members.map(nodeIdOf));
     if (this.#removesRetained(members.map(nodeIdOf))) {
+      // Waiting for a silent member must not use up the timeout.
+      const spentMs = this.#deps.clock.nowMs() - beganMs;
       await this.#repairs().checkRemoval(members.map(nodeIdOf), options?.force === true);
+      beganMs = this.#deps.clock.nowMs() - spentMs;
     }
     return this.#admin.change(target, beganMs, options);
   }

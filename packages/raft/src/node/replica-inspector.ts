@@ -58,8 +58,11 @@ export class ReplicaInspector {
   }
 
   /** Resolves with the response of each member, or null for one that is unavailable or runs an earlier version of dt. */
-  async askAll(question: Question): Promise<Map<NodeId, InspectReply | null>> {
-    const { members } = this.#parts.core.configuration;
+  async askAll(
+    question: Question,
+    isAsked: (id: NodeId) => boolean = () => true,
+  ): Promise<Map<NodeId, InspectReply | null>> {
+    const members = this.#parts.core.configuration.members.filter(({ nodeId }) => isAsked(nodeId));
     const ask = async (id: NodeId) => [id, await this.ask(id, question)] as const;
     return new Map(await Promise.all(members.map(({ nodeId }) => ask(nodeId))));
   }

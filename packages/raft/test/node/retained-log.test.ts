@@ -220,3 +220,46 @@ describe("a log that is the data", () => {
     expect(log.firstIndex).toBe(1);
   });
 });
+
+describe("removing a replica of a log that is the data", () => {
+  async function remove(
+    cluster: GroupCluster,
+    group: RaftGroup<number>,
+    id: number,
+    timeoutMs: number,
+  ): Promise<string> {
+    const voters = group.configuration.members.filter(({ nodeId }) => nodeId !== id);
+    const outcome = group
+      .changeMembers({ voters, observers: [] }, { timeoutMs })
+      .then(() => "removed", String);
+    await cluster.run(timeoutMs + 500);
+    return outcome;
+  }
+
+  test.each([[4], [4, 5]])("does not time out because of silent members (%#)", async (...away) => {
+    const cluster = await journals(5, away);
+    const { group } = await cluster.leader();
+    cluster.travelMs = 10;
+    // An inspection times out after 100 ms.
+    expect(await remove(cluster, group, 4, 80)).toBe("removed");
+  });
+
+  test("is rejected by an incomplete leader that has applied nothing in its term yet", async () => {
+    const cluster = await journals(2);
+    await write(cluster, (await cluster.leader()).group, 20);
+    await cluster.run(500);
+    const node = cluster.node(1);
+    await compact(cluster, node.group!);
+    await cluster.stop(1);
+    await cluster.stop(2);
+    await node.log.open();
+    node.log.dropHead(10);
+    await cluster.run(50);
+    await node.log.close();
+    cluster.optionsOf.set(2, { electionTimeoutMinMs: 8000, electionTimeoutMaxMs: 9000 });
+    cluster.travelMs = 30;
+    await cluster.start();
+    await cluster.runUntil("its lead", () => node.group!.isLeader);
+    expect(await remove(cluster, node.group!, 2, 2000)).toContain("node 2 must stay");
+  });
+});

@@ -90,14 +90,23 @@ export class ReplicaIntegrity {
     );
   }
 
-  /** An old state retains entries that were deleted later, so a replica lacks nothing until it has caught up with a leader. */
-  lack(): Lack {
+  /** `lack` reports nothing only because the replica has not caught up yet. */
+  get isUndecided(): boolean {
+    return this.lack() !== this.#lackOfState();
+  }
+
+  #lackOfState(): Lack {
     const { core, catalog } = this.#parts;
     const { retainedIndex, readableIndex } = this;
-    const lack =
-      readableIndex === 1 || retainedIndex > core.appliedIndex || core.isStateMissing
-        ? Lack.nothing
-        : lackOf(retainedIndex, readableIndex, catalog?.all.map(({ index }) => index) ?? []);
+    return readableIndex === 1 || retainedIndex > core.appliedIndex || core.isStateMissing
+      ? Lack.nothing
+      : lackOf(retainedIndex, readableIndex, catalog?.all.map(({ index }) => index) ?? []);
+  }
+
+  /** An old state retains entries that were deleted later, so a replica lacks nothing until it has caught up with a leader. */
+  lack(): Lack {
+    const { core } = this.#parts;
+    const lack = this.#lackOfState();
     if (lack === Lack.nothing) {
       this.#judgedIndex = Infinity;
     } else if (core.leaderId !== 0 && core.termAt(core.appliedIndex) === core.term) {

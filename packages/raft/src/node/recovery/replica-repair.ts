@@ -6,6 +6,7 @@ import { RaftError } from "../../errors.ts";
 import type { InspectReply } from "../../gen/raft.ts";
 import { type DamagedRange, isCorrupt } from "../../log/raft-log.ts";
 import { drain } from "../../log/snapshot-store.ts";
+import { DONE } from "../admin/pending-admin-requests.ts";
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
 import type { GroupParts } from "../group-parts.ts";
 import { asAsync } from "../state-machine.ts";
@@ -16,6 +17,8 @@ import { Lack } from "./replica-integrity.ts";
 const MAX_PAUSE = 8;
 const SCRUB_LASTS = 30;
 const PERMISSION_LASTS = 5;
+/** Below this feature level, a node may return to 0.4.0, which does not start with a reported gap that no member can fill. */
+const GAP_LEVEL = 5;
 
 interface RepairActions {
   takeSnapshot(): Promise<unknown>;
@@ -151,6 +154,7 @@ export class ReplicaRepair<R> {
       core.configuration === configuration &&
       !isJoint(configuration) &&
       integrity.lack() === Lack.nothing &&
+      !integrity.isUndecided &&
       (replies.get(nodeId)?.lack ?? Lack.nothing) !== Lack.nothing &&
       [...replies].every(isCaughtUp) &&
       clock.nowMs() >= this.#permittedUntilMs &&
@@ -176,17 +180,23 @@ export class ReplicaRepair<R> {
 
   /** Rejects a membership change that removes a replica which may have what a remaining one lacks. */
   async checkRemoval(staying: readonly NodeId[], isForced: boolean): Promise<void> {
-    const { inspector, integrity } = this.#parts;
-    const replies = [...(await inspector.askAll({}))].filter(
-      ([, reply]) => (reply?.storedIndex ?? Infinity) >= integrity.retainedIndex,
-    );
-    const kept = replies.flatMap(([id, reply]) =>
-      staying.includes(id) ? (reply?.lack ?? []) : [],
-    );
+    const { adminRequests, core, inspector, integrity } = this.#parts;
+    if (integrity.isUndecided) {
+      await adminRequests.until(() =>
+        core.role === Role.leader && integrity.isUndecided ? null : DONE,
+      );
+    }
+    const ask = async (stays: boolean): Promise<[NodeId, InspectReply | null][]> =>
+      [...(await inspector.askAll({}, (id) => staying.includes(id) === stays))].filter(
+        ([, reply]) => (reply?.storedIndex ?? Infinity) >= integrity.retainedIndex,
+      );
+    const kept = (await ask(true)).flatMap(([, reply]) => reply?.lack ?? []);
+    if (kept.every((lack) => lack === Lack.nothing)) {
+      return; // A leaving node is often down, and would delay the change.
+    }
     // A node that is down must stay replaceable while a complete replica remains.
     const silentLack = isForced || kept.includes(Lack.nothing) ? Infinity : UNKNOWN_LACK;
-    const problems = replies
-      .filter(([id]) => !staying.includes(id))
+    const problems = (await ask(false))
       .filter(
         ([, reply]) =>
           (reply === null ? silentLack : (reply.lack ?? UNKNOWN_LACK)) < Math.max(...kept),
@@ -269,7 +279,9 @@ export class ReplicaRepair<R> {
     if (!isCovered() && sources.includes(0)) {
       return false;
     }
-    gaps.forEach((gap) => log.reportAtOpen?.(gap));
+    gaps
+      .filter((_, at) => core.level >= GAP_LEVEL || (sources[at] ?? 0) !== 0)
+      .forEach((gap) => log.reportAtOpen?.(gap));
     const source = sources.find((id) => id !== 0);
     if (source === undefined) {
       return false;
