@@ -18,6 +18,8 @@ export interface HistoricalBug {
   readonly runs: "core" | "group" | "snapshots" | "mix";
   /** The focus of every run in the guided search; null if the simulation has no focuses. */
   readonly focus: Focus | null;
+  /** See `RunOptions.hints`. */
+  readonly hints?: boolean;
   /** The number of seeds within which the search must find the bug. */
   readonly budget: number;
   /** A seed that found the bug in a guided search. `npm test` starts there. */

@@ -27,7 +27,7 @@ export async function searchFor(
     for (let seed = from; seed < from + count; seed++) {
       try {
         if (bug.runs === "core") {
-          runRandom(seed, { focus });
+          runRandom(seed, { focus, hints: bug.hints });
         } else if (bug.runs === "mix") {
           await runMix(seed);
         } else {

@@ -38,6 +38,16 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     seed: 1,
   },
   {
+    id: "H1",
+    what: "followers act on a false hint of a crash while the leader has a lease",
+    patches: [{ file: "core/election/failover.js", find: "!s.isLeaderLeaseless ||", replace: "" }],
+    runs: "core",
+    focus: "drift",
+    hints: true,
+    budget: 2000,
+    seed: 1,
+  },
+  {
     id: "P9",
     what: "a recovered joint configuration counts only its old half",
     patches: [

@@ -291,6 +291,7 @@ export const SECTIONS = {
     .strictObject({
       ...numbers(RAFT_KEYS),
       preVote: boolean().optional(),
+      fastFailover: boolean().optional(),
       checkQuorum: boolean().optional(),
       leaseReads: boolean().optional(),
     })

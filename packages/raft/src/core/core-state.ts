@@ -117,6 +117,11 @@ export class CoreState {
   electionDeadlineMs = 0;
   /** Time of the last contact with a leader. Other candidates are rejected for electionTimeoutMinMs after it. */
   heardLeaderMs = 0;
+  /** That leader had no lease, and its process seems to have ended since. */
+  isLeaderDown = false;
+  /** Pre-candidate after such a crash: the members that it withdraws for, and those that it has asked twice. */
+  failover: { readonly preferred: readonly NodeId[]; readonly asked: readonly NodeId[] } | null =
+    null;
   /** A timeout was already postponed after a process stall, so the next one is not. */
   isStallExcused = false;
 
@@ -360,6 +365,8 @@ export class CoreState {
     this.electionTimeoutMs = from.electionTimeoutMs;
     this.electionDeadlineMs = from.electionDeadlineMs;
     this.heardLeaderMs = from.heardLeaderMs;
+    this.isLeaderDown = from.isLeaderDown;
+    this.failover = from.failover;
     this.isStallExcused = from.isStallExcused;
     this.term = from.term;
     this.vote = from.vote;

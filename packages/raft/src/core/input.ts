@@ -25,6 +25,7 @@ export const InputKind = {
   witness: 23,
   heard: 12,
   applyLatency: 24,
+  peerDown: 25,
   /** @deprecated The core commits every entry itself. */
   cruised: 13,
 } as const;
@@ -107,6 +108,12 @@ export type Input =
         readonly batches: readonly EntryBatch[];
         readonly [field: string]: unknown;
       };
+    }
+  /** A hint that the process of `peer` has ended. With equal logs, the `preferred` members should succeed it rather than this one. */
+  | {
+      readonly kind: typeof InputKind.peerDown;
+      readonly peer: NodeId;
+      readonly preferred: readonly NodeId[];
     }
   /** Reports that messages to `peer` were lost because its connection broke or its queue overflowed. */
   | { readonly kind: typeof InputKind.unreachable; readonly peer: NodeId };

@@ -21,6 +21,11 @@ export interface CoreOptions {
   /** Runs a pre-vote before starting a new term. Default true. */
   readonly preVote: boolean;
   /**
+   * Starts an election as soon as the leader has closed its connections and refuses new ones. It has no effect with `leaseReads`, or
+   * without `preVote`. Turn it off if one proxy carries all of a node's traffic and refuses connections while it restarts. Default true.
+   */
+  readonly fastFailover?: boolean;
+  /**
    * Makes a leader step down after an election timeout without contact to a quorum. Required for leases. Default true.
    */
   readonly checkQuorum: boolean;

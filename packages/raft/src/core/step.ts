@@ -10,6 +10,7 @@ import {
   recountVotes,
   tickElection,
 } from "./election/candidate.ts";
+import { onPeerDown, outranks } from "./election/failover.ts";
 import { onAppend, onHeartbeat, releaseAcks } from "./replication/follower.ts";
 import { freshSinceMs, noteFreshness } from "./read/freshness.ts";
 import { type Input, InputKind } from "./input.ts";
@@ -79,6 +80,9 @@ export function step(s: CoreState, input: Input): void {
     case InputKind.unreachable:
       unreachable(s, input.peer);
       break;
+    case InputKind.peerDown:
+      onPeerDown(s, input.peer, input.preferred);
+      break;
     case InputKind.snapshotReceived:
       onSnapshotReceived(s, input.base);
       break;
@@ -122,6 +126,8 @@ function receive(s: CoreState, message: Message): void {
   }
   switch (message.kind) {
     case MessageKind.preVote:
+      onVoteRequest(s, message, outranks(s, message));
+      break;
     case MessageKind.vote:
       onVoteRequest(s, message);
       break;

@@ -58,12 +58,15 @@ export interface GroupOptions extends Partial<CoreOptions> {
 }
 
 /** `GroupOptions` with all defaults applied. */
-export type ResolvedGroupOptions = Readonly<Required<GroupOptions>>;
+export type ResolvedGroupOptions = Readonly<
+  Required<Omit<GroupOptions, "fastFailover">> & Pick<GroupOptions, "fastFailover">
+>;
 
 /** The default values of `GroupOptions`. */
 export const DEFAULT_GROUP_OPTIONS: ResolvedGroupOptions = Object.freeze({
   ...DEFAULT_CORE_OPTIONS,
   maxLevel: KNOWN_LEVEL,
+  fastFailover: true,
   tickMs: 50,
   maxPendingProposals: 50_000,
   maxPendingBytes: 256 << 20,
@@ -86,6 +89,7 @@ export const DEFAULT_GROUP_OPTIONS: ResolvedGroupOptions = Object.freeze({
 const RULES = {
   ...Object.fromEntries(Object.keys(DEFAULT_GROUP_OPTIONS).map((name) => [name, is.integer(1)])),
   preVote: is.boolean,
+  fastFailover: is.boolean,
   checkQuorum: is.boolean,
   leaseReads: is.boolean,
   snapshotTailEntries: is.integer(0),

@@ -1,5 +1,6 @@
 import { type Clock, type FiberGroup, toPromise } from "@dt/fiber";
 import type { ConfigRequest, MemberTarget } from "../core/membership/config-request.ts";
+import { InputKind } from "../core/input.ts";
 import { FIRST_INCARNATION } from "../core/log/log-state.ts";
 import type { Message, NodeId } from "../core/message.ts";
 import { DiscardedEntryError } from "../core/history.ts";
@@ -648,6 +649,20 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   /** @internal */
   onRefused(peer: NodeId): void {
     this.#parts.inspector.onRefused(peer);
+  }
+
+  /** @internal */
+  onDown(peer: NodeId, priority?: (nodeId: NodeId, groupId: number) => number): void {
+    const { core, onInput } = this.#parts;
+    if (peer === core.leaderId) {
+      const { groupId } = this;
+      const { voters, nextVoters } = core.configuration;
+      const ids = [...new Set([...voters, ...nextVoters])].filter((id) => id !== peer);
+      // The rotation spreads the leaders of many groups over the surviving nodes.
+      ids.push(...ids.splice(0, groupId % ids.length));
+      ids.sort((a, b) => (priority?.(b, groupId) ?? 0) - (priority?.(a, groupId) ?? 0));
+      onInput({ kind: InputKind.peerDown, peer, preferred: ids.slice(0, ids.indexOf(core.id)) });
+    }
   }
 
   onUnreachable(peer: NodeId): void {

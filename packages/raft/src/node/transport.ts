@@ -17,6 +17,8 @@ export interface TransportReceiver {
   onUnreachable(peer: NodeId): void;
   /** A connection to `peer` was refused, so its process has probably ended. @internal */
   onRefused?(peer: NodeId): void;
+  /** Nothing listens at the address of `peer`, and it has no connection to this node. See `leaderPriority`. @internal */
+  onDown?(peer: NodeId, priority?: (nodeId: NodeId, groupId: number) => number): void;
   /** Serves a member that has lost entries. Never rejects. */
   onFetch?(request: EntryRequest): Promise<EntryResponse>;
   /** Describes this replica to another member. Never rejects. */

@@ -163,6 +163,7 @@ export class RaftServer {
       nodeId,
       processId,
       isMember,
+      leaderPriority: config.leaderPriority,
       hasSystemClock: deps.clock === undefined,
       isFounding: members.length > 0,
       stores,

@@ -17,13 +17,15 @@ export class Relay {
   #sockets = new Set<Socket>();
   readonly #hanging = new Set<Socket>();
 
+  readonly #server = createServer((near) => this.#take(near));
+
   private constructor(target: Endpoint | null) {
     this.target = target;
   }
 
   static async start({ host, port }: Endpoint, target: Endpoint | null): Promise<Relay> {
     const relay = new Relay(target);
-    const server = createServer((near) => relay.#take(near)).listen(port, host);
+    const server = relay.#server.listen(port, host);
     onTestFinished(() => {
       server.close();
       relay.hang();
@@ -31,6 +33,18 @@ export class Relay {
     });
     await once(server, "listening");
     return relay;
+  }
+
+  /** Resets the existing connections. */
+  reset(): void {
+    this.#sockets.forEach((socket) => socket.destroyed || socket.resetAndDestroy());
+    this.#sockets.clear();
+  }
+
+  /** Also refuses new connections. */
+  close(): void {
+    this.#server.close();
+    this.reset();
   }
 
   /** Stops forwarding data and closes on the existing connections. */

@@ -78,6 +78,12 @@ test("groups that start with a first leader keep every invariant", () => {
   }
 });
 
+test("true and false hints of a crash keep every invariant", () => {
+  const some = seeds().filter((_, at) => at % 3 === 0);
+  const reports = some.flatMap((seed) => runUnlessRejected(seed, { hints: true }));
+  expect(reports.length).toBeGreaterThan(0.8 * some.length);
+}, 0);
+
 /** SIM_RUNS also applies here. */
 test("a group with a witness survives replica changes, witness changes and a lost replica under every fault", () => {
   const runs = Number(process.env["SIM_RUNS"] ?? 25);

@@ -1,3 +1,4 @@
+import { keepHinting } from "./faults/link-faults.ts";
 import { Nemesis } from "./nemesis.ts";
 import type { NodeId } from "../../src/core/message.ts";
 import type { ClientCall } from "../check/client-history.ts";
@@ -38,6 +39,8 @@ export interface RunOptions {
   readonly focus?: Focus | null;
   /** See `SimClusterOptions.firstLeader`. */
   readonly firstLeader?: NodeId;
+  /** Also gives true and false hints that a node has crashed, see `fastFailover`. Default false. */
+  readonly hints?: boolean | undefined;
   /** Receives every line of the trace. */
   readonly onLine?: (line: string) => void;
 }
@@ -55,7 +58,7 @@ export function runRandom(seed: number, options: RunOptions = {}): RunReport {
   return withoutEntropy(() => play(seed, options));
 }
 
-function play(seed: number, { focus, onLine, firstLeader = 0 }: RunOptions): RunReport {
+function play(seed: number, { focus, onLine, firstLeader = 0, hints }: RunOptions): RunReport {
   const profile = drawProfile(new SimRandom(seed ^ 0x5eed), focus ?? null);
   const { core, host, link, disk, nodeCount, voterCount, clockRates, load, faultMs } = profile;
   const voters = startVoters(voterCount);
@@ -66,6 +69,9 @@ function play(seed: number, { focus, onLine, firstLeader = 0 }: RunOptions): Run
   cluster.reportUnreachable = cluster.random.chance(0.5);
   const clients = new SimClients(cluster, load);
   const nemesis = new Nemesis(cluster, profile);
+  if (hints === true) {
+    keepHinting(nemesis);
+  }
   cluster.run(faultMs);
   for (let i = 0; i < MAX_EXTENSIONS && !isExercised(cluster, nemesis); i++) {
     if (i === MAX_EXTENSIONS / 2) {

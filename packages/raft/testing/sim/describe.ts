@@ -81,6 +81,8 @@ export function describeInput(input: Input): string {
       return "cruised (ignored)";
     case InputKind.heard:
       return `node liveness ${JSON.stringify(input.signs)}`;
+    case InputKind.peerDown:
+      return `down ${input.peer}`;
     case InputKind.unreachable:
       return `unreachable ${input.peer}`;
     case InputKind.changeConfig:

@@ -6,7 +6,7 @@ import type { Endpoint, Link } from "./link.ts";
 import type { GroupStatus } from "../../gen/raft.ts";
 
 const PROBE_TIMEOUT_MS = 1000;
-const FIRST_PAUSE_MS = 20;
+const FIRST_PAUSE_MS = 15;
 const LONGEST_PAUSE_MS = 250;
 /** How long all nodes must deny having a group before it counts as missing. The group may still be starting. */
 const NO_GROUP_MS = 500;
@@ -66,10 +66,10 @@ export class LeaderSearch {
 
   /** Never rejects. A failed probe is a normal result. */
   async #search(route: GroupRoute): Promise<void> {
-    let pauseMs = FIRST_PAUSE_MS;
-    let hadGroupMs = performance.now();
+    const startMs = performance.now();
+    let hadGroupMs = startMs;
     while (!this.#isClosed && this.#expire(route)) {
-      const { leader, members, named, isNowhere } = await this.#askAll(route);
+      const { leader, members, named, isNowhere } = await this.#askAll(route, startMs);
       if (this.#isClosed) {
         break;
       }
@@ -98,8 +98,7 @@ export class LeaderSearch {
       if (named.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
         continue;
       }
-      await this.#pause(Math.min(pauseMs * (0.5 + Math.random()), msToDeadline(route)));
-      pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS);
+      await this.#pause(Math.min(pauseSince(startMs), msToDeadline(route)));
     }
     route.isSearching = false;
   }
@@ -121,7 +120,7 @@ export class LeaderSearch {
    * connecting, so an unresponsive node does not block the search. The result includes the leaders that the nodes
    * reported. If a stale leader responds first, its NOT_LEADER hint leads to the newer one.
    */
-  #askAll(route: GroupRoute): Promise<Findings> {
+  #askAll(route: GroupRoute, startMs: number): Promise<Findings> {
     this.#events.onRound();
     const links = this.#events.links();
     const timeoutMs = Math.max(1, Math.min(PROBE_TIMEOUT_MS, msToDeadline(route)));
@@ -131,7 +130,9 @@ export class LeaderSearch {
       let left = links.length;
       let without = 0;
       let connectError: RpcError | undefined;
+      let isOver = false;
       const end = (leader: Link | null): void => {
+        isOver = true;
         clearTimeout(timer);
         this.#stops.delete(stop);
         const isConnected = links.some(({ client }) => client.connection !== null);
@@ -141,6 +142,19 @@ export class LeaderSearch {
       const stop = (): void => end(null);
       const timer = setTimeout(stop, timeoutMs);
       this.#stops.add(stop);
+      // The others can elect a leader while the round waits for a failed node.
+      const askAgain = async (link: Link): Promise<void> => {
+        await this.#pause(pauseSince(startMs));
+        const response = isOver ? null : await this.#ask(link, route.groupId).catch(() => null);
+        if (isOver || response === null) {
+          return;
+        }
+        if (response.leads || (response.leader !== null && this.#events.onNode(response.leader))) {
+          end(response.leads ? link : null);
+        } else {
+          void askAgain(link);
+        }
+      };
       const settle = (link: Link, response: NodeResponse | null) => {
         left--;
         if (response !== null && response.leader !== null) {
@@ -155,6 +169,8 @@ export class LeaderSearch {
           end(link);
         } else if (left === 0) {
           end(null);
+        } else if (!isOver && response?.isServing === true) {
+          void askAgain(link);
         }
       };
       for (const link of links) {
@@ -194,6 +210,12 @@ export class LeaderSearch {
       this.#stops.add(stop);
     });
   }
+}
+
+/** The pause between two queries grows with the age of the search, so it prolongs an outage only by a fraction. */
+function pauseSince(startMs: number): number {
+  const pauseMs = Math.max(FIRST_PAUSE_MS, (performance.now() - startMs) / 3);
+  return Math.min(pauseMs, LONGEST_PAUSE_MS) * (0.5 + Math.random());
 }
 
 function msToDeadline(route: GroupRoute): number {

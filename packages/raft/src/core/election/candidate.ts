@@ -1,7 +1,13 @@
 import type { CoreState } from "../core-state.ts";
 import { becomeLeader } from "../replication/leader.ts";
 import { forgetCommit, lacksCommitted } from "../replication/heard-commit.ts";
-import { MessageKind, type TimeoutNow, type VoteReply, type VoteRequest } from "../message.ts";
+import {
+  MessageKind,
+  type NodeId,
+  type TimeoutNow,
+  type VoteReply,
+  type VoteRequest,
+} from "../message.ts";
 import { Role } from "../output.ts";
 import type { Peer } from "../replication/progress.ts";
 import { reachedByQuorum } from "../membership/quorum.ts";
@@ -52,7 +58,7 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
  * and must not have been notified of its removal. It must also have applied every configuration that it knows to
  * be committed: with an outdated one, it could be elected alongside the current leader.
  */
-function mayCampaign(s: CoreState): boolean {
+export function mayCampaign(s: CoreState): boolean {
   const { active, list } = s.configs;
   const next = list[1];
   const isApplied =
@@ -107,7 +113,7 @@ export function onTimeoutNow(s: CoreState, { from, term }: TimeoutNow): void {
 /**
  * Checks that the node could win before it increments its term, so that a partitioned node does not disrupt the group.
  */
-function becomePreCandidate(s: CoreState): void {
+export function becomePreCandidate(s: CoreState): void {
   startRound(s, Role.preCandidate);
   if (!s.options.preVote || hasVoteQuorum(s)) {
     becomeCandidate(s);
@@ -129,6 +135,7 @@ function becomeCandidate(s: CoreState): void {
 function startRound(s: CoreState, role: Role): void {
   dropAskedReads(s);
   s.isSuccessor = false;
+  s.failover = null;
   const hadPreVote = s.role === Role.preCandidate && role === Role.candidate;
   s.role = role;
   s.leaderId = 0;
@@ -230,20 +237,16 @@ function hasVoteQuorum(s: CoreState): boolean {
   return reachedByQuorum(s, 1) === 1;
 }
 
-function askPeers(s: CoreState, kind: VoteRequest["kind"], term: number): void {
+export function askPeers(s: CoreState, kind: VoteRequest["kind"], term: number): void {
   s.askedVotesMs = s.nowMs;
   for (const peer of s.peers) {
-    if ((!peer.isOldVoter && !peer.isNextVoter) || peer.witness !== null) {
-      continue;
+    if ((peer.isOldVoter || peer.isNextVoter) && peer.witness === null) {
+      askPeer(s, peer.id, kind, term);
     }
-    s.out.send({
-      kind,
-      from: s.id,
-      to: peer.id,
-      term,
-      lastIndex: s.log.lastIndex,
-      lastTerm: s.log.lastTerm,
-      isSuccessor: s.isSuccessor,
-    });
   }
+}
+
+export function askPeer(s: CoreState, to: NodeId, kind: VoteRequest["kind"], term: number): void {
+  const { lastIndex, lastTerm } = s.log;
+  s.out.send({ kind, from: s.id, to, term, lastIndex, lastTerm, isSuccessor: s.isSuccessor });
 }

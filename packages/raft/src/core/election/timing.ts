@@ -48,6 +48,7 @@ export function campaignDelayMs(s: CoreState): number {
 
 export function leaderHeard(s: CoreState): void {
   s.heardLeaderMs = s.nowMs;
+  s.isLeaderDown = false;
   s.isStallExcused = false;
   restartElectionTimer(s);
 }
@@ -59,14 +60,14 @@ export function leaderHeard(s: CoreState): void {
 export function isLeaderAlive(s: CoreState): boolean {
   return (
     s.role === Role.leader ||
-    s.nowMs - s.heardLeaderMs < s.options.electionTimeoutMinMs ||
+    (!s.isLeaderDown && s.nowMs - s.heardLeaderMs < s.options.electionTimeoutMinMs) ||
     s.nowMs < s.postponedUntilMs
   );
 }
 
 /** How long a follower promises not to vote or campaign after a message from the leader; -1 = no promise. */
 export function promiseMs(s: CoreState): number {
-  return s.isLeaderLeaseless ? -1 : s.options.electionTimeoutMinMs;
+  return s.isLeaderLeaseless || s.isLeaderDown ? -1 : s.options.electionTimeoutMinMs;
 }
 
 /**

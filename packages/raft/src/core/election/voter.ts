@@ -9,7 +9,11 @@ import { isLeaderAlive, restartElectionTimer } from "./timing.ts";
  * Handles a vote request. A grant is sent once it is durable. While a leader is alive, only its
  * designated successor gets a vote. A removed member is notified of its removal.
  */
-export function onVoteRequest(s: CoreState, request: VoteRequest): void {
+export function onVoteRequest(
+  s: CoreState,
+  request: VoteRequest,
+  isOutranked: boolean = false,
+): void {
   if (request.from === s.leaderId) {
     // The leader has restarted, so it is no longer busy.
     s.postponedUntilMs = 0;
@@ -21,7 +25,8 @@ export function onVoteRequest(s: CoreState, request: VoteRequest): void {
     return;
   }
   if (request.kind === MessageKind.preVote) {
-    const isGranted = request.term > s.term && !isLeaderAlive(s) && isUpToDate(s, request);
+    const isGranted =
+      request.term > s.term && !isOutranked && !isLeaderAlive(s) && isUpToDate(s, request);
     const term = isGranted ? request.term : s.term;
     replyToVote(s, MessageKind.preVoteReply, request.from, term, isGranted);
     return;

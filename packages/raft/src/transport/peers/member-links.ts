@@ -35,6 +35,8 @@ export interface MemberLinksConfig {
   readonly stores?: StoreRegistry | undefined;
   /** @internal */
   readonly fence?: HistoryFence | undefined;
+  /** @internal */
+  readonly leaderPriority?: ((nodeId: NodeId, groupId: number) => number) | undefined;
   /** Options for connections to other members; see `@dt/rpc`. */
   readonly rpc: Omit<ClientOptions, "address" | "identity">;
 }
@@ -59,8 +61,8 @@ export interface MemberLink {
 export interface LinkEvents {
   /** The connection to the node has ended. */
   onLost(peer: NodeId): void;
-  /** An attempt to connect to the node was refused. */
-  onRefused?(peer: NodeId): void;
+  /** An attempt to connect to the node has failed with this system error. */
+  onRefused?(peer: NodeId, errno: string): void;
   /** The node rejected a message because it does not currently host the group. */
   onGroupMissing(peer: NodeId, groupId: number): void;
 }
@@ -386,9 +388,9 @@ export class MemberLinks {
       this.#notifyDisconnected();
       this.#loseGuest(link);
     });
-    client.onAttemptFailed(({ code }) => {
-      if (code === "DT_RPC_CONNECT") {
-        this.#events.onRefused?.(peer);
+    client.onAttemptFailed(({ fault }) => {
+      if (fault.code === "DT_RPC_CONNECT") {
+        this.#events.onRefused?.(peer, fault.errno);
       }
       if (!link.isGuest && this.#links.includes(link)) {
         this.#tryElsewhere(link);

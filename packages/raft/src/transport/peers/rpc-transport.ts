@@ -127,7 +127,7 @@ export class RpcTransport implements RaftTransport {
     this.#logger = logger;
     this.#links = new MemberLinks(config, logger, {
       onLost: (peer) => this.#onLost(peer),
-      onRefused: (peer) => this.#receivers.forEach((receiver) => receiver.onRefused?.(peer)),
+      onRefused: (peer, errno) => this.#onRefused(peer, errno),
       onGroupMissing: (peer, groupId) => this.#receivers.get(groupId)?.onUnreachable(peer),
     });
     server.commands.on(MEMBER_ADDRESS_COMMAND, (request, body, start, end) =>
@@ -422,6 +422,21 @@ export class RpcTransport implements RaftTransport {
     }
     for (const receiver of this.#receivers.values()) {
       receiver.onUnreachable(peer);
+    }
+  }
+
+  /** A node behind a restarting proxy also refuses connections, but keeps those that it has opened. */
+  #onRefused(peer: NodeId, errno: string): void {
+    const isDown =
+      errno === "ECONNREFUSED" &&
+      ![...this.#server.connections].some(
+        ({ peer: { nodeId, role } }) => nodeId === peer && role === MEMBER_ROLE,
+      );
+    for (const receiver of this.#receivers.values()) {
+      receiver.onRefused?.(peer);
+      if (isDown) {
+        receiver.onDown?.(peer, this.#config.leaderPriority);
+      }
     }
   }
 

@@ -150,6 +150,20 @@ export function haunt({ cluster, random }: FaultContext): void {
   });
 }
 
+/** Reports crashed nodes as down until the faults end, and sometimes the running leader. The nodes disagree about its successor. */
+export function keepHinting(nemesis: FaultContext): void {
+  const { cluster, random } = nemesis;
+  const ids = cluster.nodes.map(({ id }) => id);
+  const accused = random.chance(0.03) ? cluster.leader : null;
+  for (const { id: peer } of cluster.nodes.filter((node) => !node.isUp || node === accused)) {
+    for (const node of cluster.nodes.filter(() => random.chance(0.8))) {
+      const preferred = ids.filter(() => random.chance(0.5));
+      node.enqueue({ kind: InputKind.peerDown, peer, preferred });
+    }
+  }
+  nemesis.later(0, cluster.electionMs / 4, () => keepHinting(nemesis));
+}
+
 export function healLater(nemesis: FaultContext): void {
   const electionMs = nemesis.profile.core.electionTimeoutMinMs;
   nemesis.later(0.2 * electionMs, 5 * electionMs, () => nemesis.cluster.network.heal());
