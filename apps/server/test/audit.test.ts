@@ -187,6 +187,8 @@ test("a change of the members is recorded, and the records survive the leader", 
 test("a reader cannot push other records out of the trail", async () => {
   const [node] = await startNodes(1);
   await using raft = new RaftClient({ endpoints: `127.0.0.1:${node!.port}` });
+  // The count of each user starts again when the node becomes the leader.
+  await linesOf(raft);
   await Promise.all(
     Array.from({ length: 300 }, (_, at) => recordReveal(raft, `web-${at >> 1}`, TIMEOUT_MS)),
   );
