@@ -1,8 +1,7 @@
 // Hot path: per batch. Bench: apps/bench mq. No closures, no promises, no views.
 import { readUint64 } from "@dt/codec";
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
-import { historyTerm } from "@dt/raft/internal";
-import type { HistoryStart } from "@dt/raft/internal";
+import { historyTerm, type HistoryStart } from "@dt/raft/internal";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
 import { COMPACTION_LEVEL, EntryKind } from "../command/numbers.ts";
 import type { QueueSummary } from "../command/work.ts";
