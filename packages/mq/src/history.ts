@@ -60,3 +60,6 @@ export function offsetsFrom(
   return (offset) =>
     ownGroupId !== groupId || isLost(histories, historyTerm, offset) ? NO_OFFSET : offset;
 }
+
+/** The parent key in the cluster metadata: `mq/histories/<group id>`. */
+export const HISTORIES = "mq/histories";

@@ -310,9 +310,14 @@ async function poll(
       await Promise.all(pollEach(fetching, elsewhere, maxBytes, waitMs, signal));
     }
   } catch (error) {
-    if (!signal.aborted) {
+    const { cause } = error as { cause?: { remoteCode?: string } };
+    const isGap = cause?.remoteCode === "DT_RAFT_INCOMPLETE";
+    if (isGap && parts.length > 1) {
+      // Only the partition with the gap fails.
+      await Promise.all(pollEach(fetching, parts, maxBytes, 0, signal));
+    } else if (!signal.aborted) {
       // Java's consumer throws on REQUEST_TIMED_OUT.
-      const errorCode = codeOf(error, ErrorCode.notLeader);
+      const errorCode = codeOf(error, isGap ? ErrorCode.storageError : ErrorCode.notLeader);
       parts.forEach((part) => (part.errorCode = errorCode));
     }
   }

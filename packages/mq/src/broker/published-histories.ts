@@ -7,13 +7,11 @@ import { changedValuesIn } from "@dt/kv/internal";
 import * as z from "zod";
 import { findHistories } from "../client/consumer/find-offset.ts";
 import { MqCommand } from "../command/numbers.ts";
-import { historyTermOf, type Histories } from "../history.ts";
+import { HISTORIES, historyTermOf, type Histories } from "../history.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
 import { rejectRequest } from "../rejection.ts";
 import { fail } from "../server/work/queue-dispatcher.ts";
 
-/** The parent key in the cluster metadata: `mq/histories/<group id>`. */
-const HISTORIES = "mq/histories";
 const ENTRY = z.array(
   z.object({ term: z.int().min(1), offset: z.int().min(0), timestampMs: z.int().min(0) }),
 );
@@ -39,8 +37,8 @@ export class PublishedHistories {
         (value) =>
           [Number(value.key.slice(HISTORIES.length + 1)), decode(value.copyValue())] as const,
       );
-      if (entries.length > 0) {
-        this.#all = new Map([...this.#all, ...entries]);
+      if (changed === null || entries.length > 0) {
+        this.#all = new Map([...(changed === null ? [] : this.#all), ...entries]);
       }
     }
     return this.#all;

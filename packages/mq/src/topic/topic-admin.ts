@@ -25,6 +25,7 @@ import { isDenied, toMqError } from "../client/to-mq-error.ts";
 import { TopicCache } from "../client/topic-cache.ts";
 import { decodeJson } from "../group/group-request.ts";
 import { MqError } from "../errors.ts";
+import { HISTORIES } from "../history.ts";
 import { rejectionReason } from "../rejection.ts";
 import { extendQueues } from "./queue-settings.ts";
 import {
@@ -457,19 +458,22 @@ export class TopicAdmin {
       // A different first partition means a new topic: another caller has deleted the intended one.
       return first === undefined || first === now.entry.groups[0] ? this.#delete(now) : undefined;
     }
-    await this.#endRemoval(name, since);
+    await this.#endRemoval(name, entry, since);
   }
 
   /** Removes a topic, unless its entry has changed since `revision`. */
   async #discardEntry(name: string, entry: TopicEntry, revision: number): Promise<void> {
     const since = await this.#store(name, { ...entry, state: "removing" }, revision);
     if (since !== null) {
-      await this.#endRemoval(name, since);
+      await this.#endRemoval(name, entry, since);
     }
   }
 
-  async #endRemoval(name: string, since: number): Promise<void> {
+  async #endRemoval(name: string, { groups }: TopicEntry, since: number): Promise<void> {
     await this.#removeGroups(name, since);
+    if ((await this.#tree.list(HISTORIES, { limit: 1 })).entries.length > 0) {
+      await Promise.all(groups.map((groupId) => this.#tree.delete(`${HISTORIES}/${groupId}`)));
+    }
     await this.#tree.txn({
       compare: [{ key: topicKey(name), modRevision: since }],
       success: [{ op: "delete", key: topicKey(name) }],

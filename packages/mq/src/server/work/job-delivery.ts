@@ -1,4 +1,5 @@
 // Hot path: per job. Bench: apps/bench mq.
+import { RaftError } from "@dt/raft";
 import { SLICE_BYTES } from "../../batch/slices.ts";
 import type { Given, TakeRequest } from "../../command/work.ts";
 import type { OpenJob } from "../../partition/work-change.ts";
@@ -72,21 +73,36 @@ export class JobDelivery {
     return Math.min(...times) - nowMs;
   }
 
+  /**
+   * At a gap in the log, a plain queue gives the jobs before it. Without any, it returns the error, so that the plan's other
+   * requests succeed. An indexed queue rejects, because its order depends on the unreadable jobs.
+   */
   async give(
     plan: WorkPlan,
     lanes: JobLanes,
     take: TakeRequest,
     connection: object,
-  ): Promise<Given> {
+  ): Promise<Given | RaftError> {
     const response = new TakeResponse(plan, take);
     plan.makeRoom();
-    await this.#giveExpired(plan, response, connection);
-    await this.#giveDue(plan, response, this.#order.retries);
-    await (lanes.isIndexed
-      ? this.#giveIndexed(plan, lanes, response)
-      : this.#giveMerged(plan, lanes, response));
-    if (plan.openCount >= MAX_OPEN) {
-      await this.#giveDue(plan, response, this.#order.whenFull);
+    try {
+      await this.#giveExpired(plan, response, connection);
+      await this.#giveDue(plan, response, this.#order.retries);
+      await (lanes.isIndexed
+        ? this.#giveIndexed(plan, lanes, response)
+        : this.#giveMerged(plan, lanes, response));
+      if (plan.openCount >= MAX_OPEN) {
+        await this.#giveDue(plan, response, this.#order.whenFull);
+      }
+    } catch (error) {
+      if (lanes.isIndexed || !(error instanceof RaftError && error.code === "DT_RAFT_INCOMPLETE")) {
+        throw error;
+      }
+      // The unreadable job may have left its lane.
+      this.#order.reset();
+      if (response.toGiven().jobs.length === 0) {
+        return error;
+      }
     }
     return response.toGiven();
   }

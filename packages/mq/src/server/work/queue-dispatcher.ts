@@ -297,6 +297,9 @@ export class QueueDispatcher {
     }
     const lanes = required(plan.lanes, "the lane order of a take");
     const given = await this.#delivery.give(plan, lanes, take, request.connection);
+    if (given instanceof RaftError) {
+      return () => fail(request, given);
+    }
     const bytes = given.batches.reduce((sum, { length }) => sum + length, 0);
     this.#memory.resize(this.#memory.bytes + bytes);
     const hasMore = plan.nextOffset < this.#state.nextOffset || (lanes.isIndexed && lanes.hasNext);
