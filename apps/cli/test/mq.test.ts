@@ -126,6 +126,8 @@ it("alters, lists and deletes topics, and reports invalid requests", async () =>
     "1GiB",
   ]);
   expect(more.stdout).toMatch(/^short +3 +3 +1h +1GiB +ready$/mu);
+  const endless = await dt("topic alter short --retention none --retention-bytes none".split(" "));
+  expect(endless.stdout).toMatch(/^short +3 +3 +none +none +ready$/mu);
   const codeOf = async (...argv: string[]): Promise<string> =>
     /DT_[A-Z_]+/u.exec((await dt(argv)).stderr)?.[0] ?? "";
   expect(await codeOf("topic", "create", "short")).toBe("DT_MQ_TOPIC_EXISTS");

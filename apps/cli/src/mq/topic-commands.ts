@@ -24,8 +24,9 @@ import { positiveInteger, wholeNumber } from "../arguments.ts";
 interface SettingFlags extends AdminCommandOptions {
   readonly partitions?: number;
   readonly replicas?: number;
-  readonly retention?: number | null;
-  readonly retentionBytes?: number | null;
+  /** Commander turns the null of `none` into an empty string. */
+  readonly retention?: number | "";
+  readonly retentionBytes?: number | "";
   readonly maxBatchBytes?: number | null;
   readonly cleanup?: PartitionOptions["cleanup"];
   readonly tombstoneRetention?: number;
@@ -131,8 +132,8 @@ function withTopics<T>(
 /** Returns only the settings that were given. */
 function settingsOf(flags: SettingFlags): Partial<PartitionOptions> {
   return definedFields({
-    retentionMs: flags.retention,
-    retentionBytes: flags.retentionBytes,
+    retentionMs: flags.retention === "" ? null : flags.retention,
+    retentionBytes: flags.retentionBytes === "" ? null : flags.retentionBytes,
     maxBatchBytes: flags.maxBatchBytes ?? undefined,
     cleanup: flags.cleanup,
     tombstoneRetentionMs: flags.tombstoneRetention,
