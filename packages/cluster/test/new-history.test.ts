@@ -275,21 +275,35 @@ test("a takeover starts a new history", async () => {
   expect(await tree.get("later")).toMatchObject({ kind: "value" });
 });
 
-test("dropping corrupt entries starts a new history", async () => {
-  const site = await Site.start(1);
-  const check = await writeLost(site.tree());
-  await site.stop();
-  const directory = join(site.dataDir(1), "1", "log");
-  const file = join(directory, readdirSync(directory).find((name) => name.endsWith("1.log")) ?? "");
-  writeFileSync(
-    file,
-    readFileSync(file, "latin1").replace("<lost entry>", "<lost ENTRY>"),
-    "latin1",
-  );
-  await dropCorruptEntries(site.dataDir(1), [1]);
-  await site.start(1);
-  await check();
-});
+test.each([1, 3])(
+  "dropping entries that are corrupt on all %i replicas starts a new history",
+  async (count) => {
+    const site = await Site.start(count);
+    const ids = site.members.map(({ nodeId }) => nodeId);
+    await site.admin().groups.add({ groupId: 2, kind: "tree", members: ids });
+    const check = await writeLost(site.tree(2));
+    await site.replicated(2);
+    await site.stop();
+    for (const id of ids) {
+      const directory = join(site.dataDir(id), "2", "log");
+      const file = join(
+        directory,
+        readdirSync(directory).find((name) => name.endsWith("1.log")) ?? "",
+      );
+      writeFileSync(
+        file,
+        readFileSync(file, "latin1").replace("<lost entry>", "<lost ENTRY>"),
+        "latin1",
+      );
+    }
+    await Promise.all(ids.map((id) => site.start(id)));
+    await until("the failure", () => site.node(1).health.incompleteReplicas === 1);
+    await site.stop();
+    await Promise.all(ids.map((id) => dropCorruptEntries(site.dataDir(id), [2])));
+    await site.start(...ids);
+    await check();
+  },
+);
 
 test("revisions stay as older versions compute them until the feature level rises", async () => {
   const site = await Site.start(1, { group: { ...QUICK, maxLevel: 4 } });

@@ -92,7 +92,7 @@ export type RaftFault =
   /**
    * Entries that may be committed are corrupt, and no other member has them. The group does not start, and
    * nothing was changed.
-   * Remedy: Restore the data of a member that had them.
+   * Remedy: Restore the data of a member that had them, or accept the loss with `dt log repair --keep-whole`.
    */
   | {
       readonly code: "DT_RAFT_LOG_DAMAGED";

@@ -141,6 +141,7 @@ function healthMetrics(health: NodeHealth | null): Family[] {
     ),
     metric("dt_cluster_clock_offset_seconds", aheadMs / 1000),
     metric("dt_cluster_last_backup_timestamp_seconds", health.lastBackupMs / 1000),
+    metric("dt_raft_incomplete_replicas", health.incompleteReplicas),
     metric("dt_cluster_last_scrub_timestamp_seconds", health.lastScrubMs / 1000),
   ];
 }

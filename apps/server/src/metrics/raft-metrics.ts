@@ -81,7 +81,6 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
       { labels: { reason: "foreign" }, value: foreign },
       { labels: { reason: "malformed" }, value: malformed },
     ]),
-    metric("dt_raft_incomplete_replicas", groups.filter((group) => group.incomplete).length),
     metric("dt_raft_refused_members", transport.refusals().length),
     metric(
       "dt_kv_nodes",

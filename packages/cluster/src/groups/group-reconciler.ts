@@ -200,6 +200,13 @@ export class GroupReconciler {
       });
   }
 
+  /** The number of replicas that are incomplete, or have failed. */
+  get incompleteCount(): number {
+    return [...this.#groups.values()].filter(
+      ({ group, failure }) => (group === null ? failure : group.incomplete) !== null,
+    ).length;
+  }
+
   /** Null for a group that is not running on this node. */
   running(groupId: number): RaftGroup<never> | null {
     return this.#groups.get(groupId)?.group ?? null;

@@ -19,6 +19,7 @@ interface HealthParts {
   readonly members: MemberWatch;
   readonly client: NodeClient;
   readonly scrubber: Scrubber;
+  readonly reconciler: { readonly incompleteCount: number };
 }
 
 /** The health of the cluster as one node sees it. Nothing here needs a quorum. */
@@ -37,6 +38,10 @@ export class NodeHealth {
 
   get lastBackupMs(): number {
     return lastBackupMs(this.#parts.stateMachine);
+  }
+
+  get incompleteReplicas(): number {
+    return this.#parts.reconciler.incompleteCount;
   }
 
   get lastScrubMs(): number {

@@ -359,6 +359,7 @@ class NodeHost {
     this.#scrubber = new Scrubber(raft, this.#settings.scrubBytesPerSecond, groupsLogger);
     const health = new NodeHealth({
       scrubber: this.#scrubber,
+      reconciler,
       group,
       stateMachine,
       metadata: source,
