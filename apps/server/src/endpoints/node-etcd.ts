@@ -51,9 +51,13 @@ export class NodeEtcd implements EtcdHost {
     const failures = new RepeatLog((facts, message) => node.logger.error(facts, message), {
       message: "an etcd request failed",
     });
+    const violations = new RepeatLog((facts, message) => node.logger.warn(facts, message), {
+      message: "closed an etcd connection that canceled too many calls or violated HTTP/2",
+    });
     this.#port = new EtcdPort(this, {
       tls: tls === undefined ? undefined : tlsOptions(tls),
       onError: (error, address) => failures.note(String(error), { err: error, address }),
+      onProtocolError: (err, address) => violations.note(err.message, { err, address }),
       refusal: (headers) => {
         try {
           guard.check({ headers });

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import {
   connect as connectHttp2,
+  constants,
   type ClientHttp2Session,
   type ClientHttp2Stream,
 } from "node:http2";
@@ -92,6 +93,36 @@ it("advertises the maximum number of streams", async () => {
   const session = openSession(await listen(new BusyHost()));
   await once(session, "remoteSettings");
   expect(session.remoteSettings.maxConcurrentStreams).toBe(10_000);
+});
+
+it("keeps a connection that cancels thousands of watches", async () => {
+  const session = openSession(await listen(new BusyHost()));
+  for (let round = 0; round < 30; round++) {
+    const watches = Array.from({ length: 100 }, () => request(session, "Watch/Watch", ""));
+    await new Promise((resolve) => session.settings({}, resolve));
+    await Promise.all(
+      watches.map(
+        (watch) => new Promise<void>((closed) => watch.close(constants.NGHTTP2_CANCEL, closed)),
+      ),
+    );
+  }
+  const [headers] = await once(session.request({ ":path": "/version" }), "response");
+  expect(headers[":status"]).toBe(200);
+});
+
+it("reports a connection that exceeds the limit on canceled calls", async () => {
+  const addresses: string[] = [];
+  const socket = openSocket(
+    await listen(new BusyHost(), { onProtocolError: (_, address) => addresses.push(address) }),
+  );
+  const [settings, get, cancel] = [
+    "000000040000000000",
+    "000006010500000001828684010161",
+    "00000403000000000100000008",
+  ];
+  socket.resume().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+  socket.write(Buffer.from(settings + get + cancel.repeat(100_000), "hex"));
+  await expect.poll(() => addresses).toEqual([expect.stringContaining("127.0.0.1:")]);
 });
 
 it("buffers little for an unread watch and serves other calls", async () => {

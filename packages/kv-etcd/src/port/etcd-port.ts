@@ -35,6 +35,8 @@ export interface EtcdPortOptions {
   readonly refusal?: (headers: IncomingHttpHeaders) => HttpRejection | null;
   /** Called with unexpected errors, which indicate a bug in this package, and the client's address. Default: ignores them. */
   readonly onError?: (error: unknown, address: string) => void;
+  /** Called when the port closes a connection that violates HTTP/2 or cancels too many calls. Default: ignores it. */
+  readonly onProtocolError?: (error: Error, address: string) => void;
 }
 
 /** The start of the HTTP/2 connection preface. */
@@ -51,6 +53,8 @@ const IDLE_MS = 30_000;
 const SESSION_MIB = 256;
 /** Maximum concurrent streams per connection. Clients queue further calls, and thousands may be waiting for a lock. */
 const MAX_STREAMS = 10_000;
+/** Canceled streams per connection: at once, and per second. etcd's client cancels the stream of every watch and single renewal. */
+const CANCELLATIONS = { streamResetBurst: 2 * MAX_STREAMS, streamResetRate: MAX_STREAMS };
 
 /** Serves the etcd v3 API, with gRPC and the JSON gateway on the same port. */
 export class EtcdPort extends PortListener {
@@ -83,6 +87,7 @@ export class EtcdPort extends PortListener {
     // certificate must match the page's host, and send a CORS preflight before using the gRPC content type
     // cross-origin.
     this.#http2 = createHttp2Server({
+      ...CANCELLATIONS,
       maxSessionMemory: SESSION_MIB,
       settings: { maxConcurrentStreams: MAX_STREAMS },
     });
@@ -98,6 +103,14 @@ export class EtcdPort extends PortListener {
     });
     this.#http2.on("session", drainLastCalls);
     this.#http2.on("session", requireSettings);
+    this.#http2.on("session", (session: ServerHttp2Session) => {
+      const address = addressOf(session.socket);
+      session.on("error", (error: NodeJS.ErrnoException) => {
+        if (error.code === "ERR_HTTP2_ERROR") {
+          options.onProtocolError?.(error, address);
+        }
+      });
+    });
     // Disconnects are normal, and each affected call handles its own error.
     this.#http2.on("sessionError", () => {});
   }
