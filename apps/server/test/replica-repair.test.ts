@@ -1,9 +1,18 @@
-import { closeSync, globSync, openSync, readFileSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  globSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
 import { join } from "node:path";
 import {
   applyRecovery,
   ClusterAdmin,
   planRecovery,
+  restoreBackup,
   saveBackup,
   startNode,
   type RunningNode,
@@ -115,7 +124,7 @@ async function start(size: number, replicas = size, options: GroupOptions = {}) 
     lead,
     files,
     warnings,
-    admin: () => new ClusterAdmin(nodes.get(1)!.client.raft, { timeoutMs: TIMEOUT_MS }),
+    admin: (id = 1) => new ClusterAdmin(nodes.get(id)!.client.raft, { timeoutMs: TIMEOUT_MS }),
     trim: (before: number) =>
       new TopicAdmin(nodes.get(1)!.client.raft, { timeoutMs: TIMEOUT_MS }).trim("t", 0, before),
     isQuiescent: (id: number) =>
@@ -180,7 +189,7 @@ test("a consumer gets every message although each replica has another corrupt on
   const seen = consume();
   await expect.poll(() => seen.offsets).toEqual(offsets(0));
   await Promise.all([1, 2, 3].map((id) => untilComplete(id)));
-  expect(warnings.join()).not.toContain("rebuilding");
+  expect(warnings.join()).not.toMatch(/rebuilding|failed to reconcile/u);
 });
 
 test("the scrubber repairs a record, a frame and a header, and wakes no intact replica", async () => {
@@ -198,6 +207,7 @@ test("the scrubber repairs a record, a frame and a header, and wakes no intact r
   const damage = async () =>
     (await verifyLogs([dataDir(2)])).flatMap(({ copies }) => copies[0]?.damage ?? []);
   await expect.poll(damage, { interval: 300 }).toEqual([]);
+  expect(warnings).toContain("2: repaired a corrupt segment header");
 });
 
 test("incomplete replicas are rebuilt from the only complete one, which cannot be removed", async () => {
@@ -255,12 +265,13 @@ test("the only replica names the lost offsets, restarts, and continues after a t
   const { consume, corrupt, down, up, problem, scrub, send, trim } = await start(1);
   corrupt(1, 9);
   await scrub(1);
-  await expect.poll(() => problem(1)).toMatch(/offsets 8 and 11; no replica.*--before 12/u);
+  expect(problem(1)).toMatch(/8 and 11; no replica.*trim t --partition 0 --before 12/u);
   await down(1);
   await up(1);
   await send(COUNT);
   const seen = consume();
   await expect.poll(() => seen.error).toContain("offsets 8 and 11");
+  expect(seen.error.match(/DT_\w+/gu)).toEqual(["DT_RAFT_INCOMPLETE"]);
   expect(seen.offsets).toEqual(offsets(0, 9));
   await trim(12);
   await expect.poll(() => seen.offsets).toEqual([...offsets(0, 9), ...offsets(12, COUNT + 1)]);
@@ -292,6 +303,87 @@ test("a new replica waits until the loss is accepted, and then needs no snapshot
   await trim(16);
   await untilComplete(3 - old, 16);
   await growing;
+});
+
+test.each([
+  { replicas: 3, isDown: true },
+  { replicas: 3, isDown: false },
+  { replicas: 1, isDown: false },
+])("a node can be removed after a loss was accepted: %o", async ({ replicas, isDown }) => {
+  const { admin, consume, corrupt, down, group, ids, problem, scrub, trim, untilComplete } =
+    await start(replicas + 1, replicas);
+  const old = ids();
+  const leaving = old.at(-1)!;
+  const added = [1, 2, 3, 4].find((id) => !old.includes(id))!;
+  old.forEach((id) => corrupt(id, 13));
+  await Promise.all(old.map(scrub));
+  await trim(16);
+  await expect.poll(() => old.map(problem).join("")).toBe("");
+  if (isDown) {
+    await down(leaving);
+  }
+  await admin(added).replaceNode(leaving, null);
+  await untilComplete(added, 16);
+  expect(group(added)!.configuration.voters).not.toContain(leaving);
+  const seen = consume();
+  await expect.poll(() => seen.offsets).toEqual(offsets(16));
+});
+
+test("a replica is rebuilt from a leader that has no snapshot before the messages", async () => {
+  const { corrupt, down, dropHead, scrub, trim, untilComplete, up } = await start(2);
+  await trim(4);
+  await down(2);
+  await dropHead(2);
+  corrupt(1, 2);
+  await scrub(1);
+  await up(2);
+  await untilComplete(2, 4);
+});
+
+test.each(["running", "stopped"])(
+  "a %s cluster is backed up and restored after a loss was accepted",
+  async (state) => {
+    const { consume, corrupt, dataDir, directory, down, members, scrub, send, trim, up } =
+      await start(1);
+    const file = join(directory, "backup");
+    const wanted = { messages: ["t"], queue: offlineQueue };
+    const save = () => saveBackup(file, { ...wanted, endpoints: members, timeoutMs: TIMEOUT_MS });
+    corrupt(1, 13);
+    await scrub(1);
+    await expect(save()).rejects.toThrow(/^DT_RAFT_INCOMPLETE.* trim t --partition 0 --before 16/u);
+    await trim(16);
+    await (state === "running"
+      ? save().then(() => down(1))
+      : down(1).then(() => saveBackup(file, { ...wanted, dataDirs: [dataDir(1)] })));
+    renameSync(dataDir(1), dataDir(2));
+    await restoreBackup(file, {
+      clusterId: "test",
+      nodeId: 1,
+      members,
+      dataDir: dataDir(1),
+      queue: offlineQueue,
+    });
+    const found = await checkReplicas(dataDir(1), [], { queue: offlineQueue });
+    expect([...found.values()].flatMap(({ problems }) => problems)).toEqual([]);
+    await up(1);
+    await send(COUNT);
+    const seen = consume();
+    await expect.poll(() => seen.offsets).toEqual(offsets(16, COUNT + 1));
+  },
+);
+
+test("a corrupt leader yields although it cannot take a snapshot", async () => {
+  const { consume, corrupt, directory, files, send, warnings } = await start(3);
+  for (const n of offsets(COUNT, COUNT + 10)) {
+    await send(n);
+  }
+  const [snapshots = ""] = files(1, "snapshot");
+  renameSync(snapshots, join(directory, "moved"));
+  writeFileSync(snapshots, "");
+  corrupt(1, COUNT);
+  const seen = consume();
+  await expect.poll(() => seen.offsets).toEqual(offsets(0, COUNT + 10));
+  expect(warnings.join()).not.toMatch(/restarting|rebuilding/u);
 });
 
 test("a replica fills one gap of a file, and keeps another that no member can fill", async () => {

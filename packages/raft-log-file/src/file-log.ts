@@ -132,14 +132,19 @@ export class FileLog implements RaftLog {
   }
 
   /** See `RaftLog.scrub`. @internal */
-  async *scrub(firstIndex: number, lastIndex: number): AsyncGenerator<number | DamagedRange> {
+  async *scrub(
+    firstIndex: number,
+    lastIndex: number,
+    onRepaired?: (file: string) => void,
+  ): AsyncGenerator<number | DamagedRange> {
     const parts = this.#parts;
     for (const segment of parts?.segments.all ?? []) {
       const isLive = (): boolean =>
         this.#closing === null && parts?.segments.all.includes(segment) === true;
       const isWanted = segment.nextIndex > firstIndex && segment.header.firstIndex <= lastIndex;
       if (parts !== null && isWanted && isLive()) {
-        for await (const found of scrubSegment(this.#fileSystem, parts, segment, isLive)) {
+        const scan = scrubSegment(this.#fileSystem, parts, segment, isLive, onRepaired);
+        for await (const found of scan) {
           yield typeof found === "number" ? found : rangeOf(found);
         }
       }

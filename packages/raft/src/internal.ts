@@ -12,4 +12,5 @@ export {
 } from "./core/history.ts";
 export { firstIntact } from "./log/snapshot-store.ts";
 export { continues, isIntactAt } from "./node/recovery/recover-state.ts";
-export { Lack, lackOf } from "./node/recovery/replica-integrity.ts";
+export { LOG_START_ID } from "./core/replication/snapshotting.ts";
+export { asGroupRejection } from "./client/call/group-rejection.ts";

@@ -5,9 +5,11 @@ import {
   sliceBatch,
   type EntryBatch,
   type RaftGroup,
+  type SnapshotMeta,
   type SnapshotReader,
   type StateMachine,
 } from "@dt/raft";
+import { LOG_START_ID } from "@dt/raft/internal";
 import type { FileSnapshotStore, Identity } from "@dt/raft-log-file";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
 import { BackupDefinition, type BackupPart, type SaveRequest } from "../gen/backup.ts";
@@ -23,6 +25,18 @@ const PART_BYTES = 128 << 10;
 const KEEPALIVE_MS = 1000;
 const NOTHING: Buffer = Buffer.alloc(0);
 const KEEPALIVE: BackupPart = { head: undefined, entries: undefined, content: NOTHING };
+
+/** Stands for the state before the first entry. */
+export const NO_SNAPSHOT: SnapshotMeta = {
+  id: "",
+  index: 0,
+  term: 0,
+  chain: 0,
+  timestampMs: 0,
+  membership: Buffer.alloc(0),
+  membershipIndex: 0,
+  byteLength: 0,
+};
 
 /** The log and the snapshots of one replica. */
 interface BackupSource {
@@ -94,7 +108,8 @@ export async function* backupParts(
 
 /**
  * Yields the log of a group that keeps its data there: the snapshot that the log starts at (unless the log starts
- * at index 1), the entries, and the snapshots in between. Later compaction needs those snapshots.
+ * at index 1), the entries, and the snapshots in between. Later compaction needs those snapshots. If the log is not readable from
+ * any snapshot before `first`, a head without content marks its start.
  */
 async function* logBefore(
   parts: BackupSource,
@@ -108,8 +123,20 @@ async function* logBefore(
   const earlier = snapshots.finished.filter(({ index }) => index < endIndex);
   const start = earlier.find(({ index }) => index < first) ?? null;
   let next = 1;
+  try {
+    for await (const _ of entriesOf(group, (start?.index ?? 0) + 1, first - 1)) {
+      yield KEEPALIVE;
+    }
+  } catch {
+    // Those entries are not retained. An error that affects the others recurs.
+    // The previous entry may be lost. All restored replicas give it the term of the first one.
+    const [{ term, prevChain: chain }] = (await group.batches(first, 1)).batches as [EntryBatch];
+    const meta = { ...NO_SNAPSHOT, id: LOG_START_ID, index: first - 1, term, chain };
+    yield* contentOf({ meta, read: () => Promise.resolve(NOTHING) }, endIndex, identity());
+    next = first;
+  }
   for (const { id, index } of earlier.toReversed()) {
-    if (start !== null && index < start.index) {
+    if (index < Math.max(next, start?.index ?? 0)) {
       continue;
     }
     const reader = await snapshots.read(id).catch((error: unknown) => {

@@ -38,9 +38,9 @@ export async function checkNew(path: string): Promise<string[] | null> {
   return names;
 }
 
-/** A snapshot, or entries that follow the previous part. */
+/** A snapshot, the start of the log (no content), or entries that follow the previous part. */
 export type NewPart =
-  | { readonly meta: Omit<SnapshotMeta, "byteLength">; readonly content: AsyncIterable<Buffer> }
+  | { readonly meta: Omit<SnapshotMeta, "byteLength">; readonly content?: AsyncIterable<Buffer> }
   | { readonly batches: readonly EntryBatch[] };
 
 /** The initial data of one group on a new node. */
@@ -135,7 +135,9 @@ async function fill(
   };
   for await (const part of parts) {
     if ("meta" in part) {
-      await storeSnapshot(snapshots, part.meta, part.content);
+      if (part.content !== undefined) {
+        await storeSnapshot(snapshots, part.meta, part.content);
+      }
       start = sequence === 0 ? part.meta : null;
     } else {
       await write(start, part.batches);

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { moveRevisions, type TreeSurvey } from "@dt/kv";
 import { encodeConfigPayload, renewSnapshot, type Member, type RenewState } from "@dt/raft";
-import { historyTerm, NEW_HISTORY_LEVEL } from "@dt/raft/internal";
+import { historyTerm, LOG_START_ID, NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { argumentError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { requireQueue } from "../recovery/offline-kinds.ts";
@@ -161,6 +161,8 @@ async function* renewParts(
   for (const part of parts) {
     if (!part.isSnapshot()) {
       yield { batches: log.add(await joined(part.content())) };
+    } else if (part.head.meta.id === LOG_START_ID) {
+      yield { meta: log.renewMeta(part.head.meta) };
     } else if (part.head.meta.index > 0) {
       const content = renew === null ? part.content() : renewSnapshot(part.content(), renew);
       yield { meta: log.renewMeta(part.head.meta), content };

@@ -1,4 +1,5 @@
 import type { RaftClient } from "@dt/raft";
+import { asGroupRejection } from "@dt/raft/internal";
 import { RpcError } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
@@ -57,6 +58,9 @@ export async function saveRunning(
     try {
       groups.push(reportGroup(group, group.withLog, await copy(group.nodes, group)));
     } catch (error) {
+      if (error instanceof RpcError && error.remoteCode === "DT_RAFT_INCOMPLETE") {
+        throw asGroupRejection(error);
+      }
       if (!(error instanceof RpcError) || error.remoteCode !== "DT_RAFT_NO_SNAPSHOTS") {
         throw error;
       }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { surveyTree, type TreeSurvey } from "@dt/kv";
 import { renewSnapshot } from "@dt/raft";
+import { LOG_START_ID } from "@dt/raft/internal";
 import { fileError, ServerError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "../metadata/names.ts";
@@ -152,6 +153,8 @@ async function scanGroup(
   for (const part of parts) {
     if (!part.isSnapshot()) {
       log.add(await joined(read(part)));
+    } else if (part.head.meta.id === LOG_START_ID && part !== newest) {
+      log.meet(part.head.meta);
     } else if (part.head.meta.index > 0) {
       log.meet(part.head.meta);
       level = await scanSnapshot(read(part), part === newest ? inspect : drain);

@@ -14,6 +14,7 @@ import { fileError } from "../errors.ts";
  * A group that keeps its data in its log has several snapshots, with log records between them in
  * parts that have a different magic. Log records may also follow the newest snapshot of a group whose
  * stopped replica was not replayed. That snapshot has the index 0 and no content if the log starts at index 1.
+ * A first snapshot with the id `log-start` has no content, and only marks where the log starts.
  */
 const MAGIC = Buffer.from("DTSNAPF1", "latin1");
 const ENTRIES_MAGIC = Buffer.from("DTSNAPL1", "latin1");

@@ -381,7 +381,9 @@ export class GroupReconciler {
 
   #failed(replica: ReconciledGroup, revision: number, error: Error): void {
     const { groupId, failure } = replica;
-    if (!this.#isClosed && failure?.error.message !== error.message) {
+    // A replica that restarts for a repair has logged that.
+    const isRepair = "code" in error && error.code === "DT_RAFT_INCOMPLETE";
+    if (!this.#isClosed && !isRepair && failure?.error.message !== error.message) {
       this.#parts.logger.error(
         { groupId, error, detail: error.message },
         "failed to reconcile replica with the cluster metadata",

@@ -15,12 +15,10 @@ import {
   continues,
   firstIntact,
   isIntactAt,
-  Lack,
-  lackOf,
   loadStore,
   replayLog,
 } from "@dt/raft/internal";
-import { backupParts, entriesOf } from "../backup/backup-service.ts";
+import { backupParts, entriesOf, NO_SNAPSHOT } from "../backup/backup-service.ts";
 import type { BackupPart } from "../gen/backup.ts";
 import { STATE_FOLDER } from "../groups/replica-directory.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
@@ -30,18 +28,6 @@ import type { GroupPlan } from "./group-plan.ts";
 import { useKind, type OfflineKind } from "./offline-kinds.ts";
 
 const READ_BYTES = 4 << 20;
-
-/** Stands for the state before the first entry. */
-const NO_SNAPSHOT: SnapshotMeta = {
-  id: "",
-  index: 0,
-  term: 0,
-  chain: 0,
-  timestampMs: 0,
-  membership: Buffer.alloc(0),
-  membershipIndex: 0,
-  byteLength: 0,
-};
 
 /** The position of a log entry. */
 export type Position = Pick<SnapshotMeta, "term" | "index">;
@@ -217,12 +203,9 @@ export class OfflineReplica {
   async check(entry: GroupEntry | null, stateMachine?: StateMachine): Promise<ReplicaFindings> {
     const { damaged = [], firstIndex, lastIndex, heardCommit } = this.state;
     const problems = this.#snapshots.damaged.map((path) => `snapshot ${basename(path)} is corrupt`);
-    const intact: number[] = [];
     for (const meta of this.#snapshots.finished) {
       if ((await firstIntact(this.#snapshots, [meta])) === null) {
         problems.push(`snapshot ${meta.id} is corrupt`);
-      } else {
-        intact.push(meta.index);
       }
     }
     const gapEnd = damaged.at(-1)?.lastIndex ?? 0;
@@ -231,17 +214,12 @@ export class OfflineReplica {
     // A state machine of an unknown kind may retain entries.
     const retained =
       entry === null ? Infinity : readableIndex === 1 ? 1 : await this.retainedIndex(stateMachine);
-    const lack = lackOf(retained, readableIndex, [...intact, lastIndex]);
     // A replica that was catching up does not know yet what has been deleted.
-    if (retained > 0 && lack !== Lack.nothing && lastIndex >= (heardCommit?.index ?? 0)) {
+    if (retained > 0 && readableIndex > retained && lastIndex >= (heardCommit?.index ?? 0)) {
       const gap = damaged.find((range) => range.lastIndex >= retained);
       const from = firstIndex > retained ? retained : (gap?.firstIndex ?? retained);
       const loss = canStart ? stateMachine?.describeLoss?.(from, readableIndex - 1) : undefined;
-      const what =
-        lack === Lack.entries
-          ? (loss?.what ?? "retained entries")
-          : "a snapshot before its retained entries";
-      problems.push(`the replica lacks ${what}`);
+      problems.push(`the replica lacks ${loss?.what ?? "retained entries"}`);
     }
     if (!this.isDamaged) {
       return { problems };

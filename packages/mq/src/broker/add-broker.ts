@@ -77,6 +77,10 @@ export function addBroker(node: OpenNode): Broker {
           "partition cleanup failed and will be retried",
         ),
     });
+    parts.stateMachine.cliName = () => {
+      const topic = topics.find(topics.nameOf(groupId));
+      return topic ? `${topic.name} --partition ${topic.groupIds.indexOf(groupId)}` : undefined;
+    };
     return {
       ...parts,
       onLeading: (term) => {

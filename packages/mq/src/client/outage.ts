@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftError } from "@dt/raft";
+import { asGroupRejection } from "@dt/raft/internal";
 import { RpcError, Status } from "@dt/rpc";
 import type { MqChannel } from "./channel.ts";
 
@@ -67,7 +68,9 @@ export class OutageRetry {
       // Only the cause names the lost offsets.
       const { cause } = error as Error;
       this.#onError(
-        cause instanceof RpcError && cause.remoteCode === "DT_RAFT_INCOMPLETE" ? cause : error,
+        cause instanceof RpcError && cause.remoteCode === "DT_RAFT_INCOMPLETE"
+          ? asGroupRejection(cause)
+          : error,
       );
       this.#reported = error;
     }

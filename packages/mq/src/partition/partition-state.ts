@@ -46,6 +46,8 @@ export class PartitionState implements StateMachine<number> {
   onChange: (() => void) | null = null;
   /** Called for each checkpoint entry. It must only schedule work. @internal */
   onCheckpoint: ((step: number) => void) | null = null;
+  /** Returns the arguments that name this partition in a command. @internal */
+  cliName: (() => string | undefined) | null = null;
   /** Set once a consumer fetches from this replica, so that the leader reports each commit immediately. */
   isAwaited = false;
   /** The retained index at the start of each backup in progress, lowest first. */
@@ -145,7 +147,7 @@ export class PartitionState implements StateMachine<number> {
         end > start
           ? `messages between offsets ${start} and ${end - 1}`
           : "entries without messages",
-      remedy: `run dt mq topic trim TOPIC --partition N --before ${end}, which deletes all earlier messages`,
+      remedy: `run dt mq topic trim ${this.cliName?.() ?? "TOPIC --partition N"} --before ${end}, which deletes all earlier messages`,
     };
   }
 

@@ -17,13 +17,14 @@ export async function* scrubSegment(
   { writer }: LogParts,
   segment: Segment,
   isLive: () => boolean,
+  onRepaired?: (file: string) => void,
 ): AsyncGenerator<number | DamagedRange> {
   const { path, header, seed, nextIndex: index, lastChain: chain, endOffset } = segment;
   const pieces = writer.tailOf(segment, 0, endOffset);
   const scanned = new Segment(path, header, seed);
   const file = await fileSystem.open(path, "read");
   try {
-    await restoreHeader(fileSystem, file, segment, isLive);
+    await restoreHeader(fileSystem, file, segment, isLive, onRepaired);
     const whole = withTail(file, endOffset, pieces);
     for await (const { flush, gap } of scanThrough(whole, scanned, { index, chain })) {
       if (!isLive() || segment.nextIndex < index) {
@@ -51,6 +52,7 @@ async function restoreHeader(
   file: StoredFile,
   segment: Segment,
   isLive: () => boolean,
+  onRepaired?: (file: string) => void,
 ): Promise<void> {
   const [found, wanted] = [Buffer.alloc(SEGMENT_HEADER_BYTES), Buffer.alloc(SEGMENT_HEADER_BYTES)];
   await readInto(file, found, 0, found.length, 0);
@@ -64,6 +66,7 @@ async function restoreHeader(
     if (isLive() && !hasHeaderChecksum(found)) {
       await writeFrom(to, wanted, 0, wanted.length, 0);
       await syncFile(to);
+      onRepaired?.(segment.path);
     }
   };
   segment.readers++;

@@ -120,7 +120,11 @@ export interface RaftLog {
   readonly skippedDamage?: readonly DamagedRange[];
 
   /** Verifies the files that hold these entries. Yields the size of each read, and each corrupt range. @internal */
-  scrub?(firstIndex: number, lastIndex: number): AsyncIterable<number | DamagedRange>;
+  scrub?(
+    firstIndex: number,
+    lastIndex: number,
+    onRepaired?: (file: string) => void,
+  ): AsyncIterable<number | DamagedRange>;
 
   /** Makes the next `open` report a range that `scrub` has found. @internal */
   reportAtOpen?(range: DamagedRange): void;

@@ -167,7 +167,9 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   get #admin(): GroupAdmin {
     const { core, adminRequests } = this.#parts;
     const { options } = this.#config;
-    return new GroupAdmin({ core, nowMs: () => this.clock.nowMs(), adminRequests, options });
+    const nowMs = (): number => this.clock.nowMs();
+    const stateless = (ids: readonly NodeId[]) => this.#repairs().statelessAmong(ids);
+    return new GroupAdmin({ core, nowMs, adminRequests, options, stateless });
   }
 
   #repairs(): ReplicaRepair<R> {
@@ -196,9 +198,9 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.#parts.integrity.isReopened = true;
   }
 
-  /** DT_RAFT_INCOMPLETE if this replica lacks retained entries or a snapshot before them, and otherwise null. @internal */
+  /** DT_RAFT_INCOMPLETE if this replica lacks retained entries, and otherwise null. @internal */
   get incomplete(): RaftError | null {
-    return this.#parts.integrity.lack() === Lack.nothing ? null : this.#repairs().problem();
+    return this.#parts.integrity.lack() === Lack.entries ? this.#repairs().problem() : null;
   }
 
   /** Verifies the snapshots and the log on disk, and starts any repair. Yields the size of each read. @internal */
@@ -418,7 +420,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     if (reply === null) {
       return this.stateMachine.acceptsSuccessor === undefined;
     }
-    const isWorse = (reply.lack ?? Lack.nothing) > this.#parts.integrity.lack();
+    const isWorse = reply.lack === Lack.entries && this.#parts.integrity.lack() !== Lack.entries;
     return !isWorse && this.stateMachine.acceptsSuccessor?.(reply.capabilities) !== false;
   }
 

@@ -28,6 +28,7 @@ export interface ChangeOptions {
 
 export interface AdminDeps {
   readonly core: RaftCore;
+  readonly stateless?: (ids: readonly NodeId[]) => Promise<NodeId[]> | null;
   readonly nowMs: () => number;
   readonly adminRequests: PendingAdminRequests;
   readonly options: Pick<ResolvedGroupOptions, "electionTimeoutMaxMs">;
@@ -123,9 +124,9 @@ export class GroupAdmin {
         problems: [`timeoutMs: ${timeoutMs} is not a number above 0`],
       });
     }
-    const { core, nowMs } = this.#deps;
+    const { core, nowMs, stateless } = this.#deps;
     const transfer = (to: NodeId): Promise<NodeId> => this.transfer(to);
-    const parts = { core, adminRequests: this.#adminRequests, nowMs, transfer };
+    const parts = { core, adminRequests: this.#adminRequests, nowMs, transfer, stateless };
     const rules = { deadlineMs: beganMs + timeoutMs, isForced: force, mayReturn, signal };
     await new MemberChange(parts, target, rules).run();
   }

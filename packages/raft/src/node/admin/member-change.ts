@@ -19,6 +19,8 @@ export interface MemberChangeParts {
   readonly nowMs: () => number;
   /** Transfers leadership. Rejects with DT_RAFT_TRANSFER_FAILED if the voter does not take over in time. */
   readonly transfer: (to: NodeId) => Promise<NodeId>;
+  /** See `ReplicaRepair.statelessAmong`. Such a node could not lead. */
+  readonly stateless?: ((ids: readonly NodeId[]) => Promise<NodeId[]> | null) | undefined;
 }
 
 export interface MemberChangeRules {
@@ -125,6 +127,16 @@ export class MemberChange {
     how: Partial<Pick<Prepare, "isForced" | "isTrial">>,
   ): Promise<void> {
     for (;;) {
+      const asking = how.isForced === false ? this.#parts.stateless?.(next.voters) : null;
+      const ids = asking ? await asking : [];
+      if (ids.length > 0) {
+        if (this.#isOver()) {
+          throw this.#parts.adminRequests.errorOf({ reason: "behind", ids });
+        }
+        await this.#untilLater();
+        await this.#untilSettled();
+        continue;
+      }
       const request = { ...this.#requestOf(next, members), ...how };
       const response = await this.#parts.adminRequests.submit((token) => ({
         kind: InputKind.changeConfig,

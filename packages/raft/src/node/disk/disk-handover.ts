@@ -143,7 +143,8 @@ export class DiskHandover {
   /** Measures the state machine. `lacksSnapshot` means that this node keeps failing to build a snapshot for a follower. */
   onTick(lacksSnapshot: boolean, nowMs: number, wallMs: number): void {
     const { core, tasks } = this.#parts;
-    this.#lacksSnapshot = lacksSnapshot;
+    // A successor that is leaving the group gives leadership back.
+    this.#lacksSnapshot = lacksSnapshot && nowMs - this.#noSnapshotMs >= NO_SNAPSHOT_LASTS_MS;
     this.#applyLatency.sample(nowMs);
     const measuredMs = this.#applyLatency.ms;
     const isHigh = measuredMs >= SLOW_WRITE_MS;
@@ -203,6 +204,7 @@ export class DiskHandover {
     }
     if (this.#isTransferring) {
       this.#isTransferring = false;
+      this.#noSnapshotMs = -Infinity;
       this.#nextTryMs = nowMs + RETRY_MS;
     }
     this.unsyncedBytes = writes.byteLength - sealedBytes;

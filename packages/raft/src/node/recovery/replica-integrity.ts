@@ -7,14 +7,14 @@ import type { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
 /** What a replica lacks of the retained range. Higher is worse. */
 export const Lack = {
   nothing: 0,
-  /** A snapshot from which a new member could replay the retained entries. */
+  /** A snapshot from which a new member could replay the retained entries. The replica is fully usable without it. */
   snapshot: 1,
   entries: 2,
 } as const;
 export type Lack = (typeof Lack)[keyof typeof Lack];
 
 /** `readableIndex` is the first entry after the log's head and after all its gaps. */
-export function lackOf(
+function lackOf(
   retainedIndex: number,
   readableIndex: number,
   snapshotIndexes: readonly number[],
@@ -81,15 +81,6 @@ export class ReplicaIntegrity {
     return Math.max(this.#parts.core.firstIndex, (this.gaps.at(-1)?.lastIndex ?? 0) + 1);
   }
 
-  /** The oldest snapshot from which the readable entries continue, or else the state that the next one would have. */
-  get baseIndex(): number {
-    const { catalog, core } = this.#parts;
-    return (
-      catalog?.all.findLast(({ index }) => index + 1 >= this.readableIndex)?.index ??
-      core.appliedIndex
-    );
-  }
-
   /** `lack` reports nothing only because the replica has not caught up yet. */
   get isUndecided(): boolean {
     return this.lack() !== this.#lackOfState();
@@ -145,7 +136,9 @@ export class ReplicaIntegrity {
   /** Corruption of an entry that is not applied yet is left to the apply stage, or to the next scrub. */
   async *scrubLog(firstIndex: number, lastIndex: number): AsyncGenerator<number> {
     const { config, core, deps } = this.#parts;
-    for await (const found of config.log.scrub?.(firstIndex, lastIndex) ?? []) {
+    const onRepaired = (file: string): void =>
+      deps.logger.warn({ groupId: config.groupId, file }, "repaired a corrupt segment header");
+    for await (const found of config.log.scrub?.(firstIndex, lastIndex, onRepaired) ?? []) {
       if (typeof found === "number") {
         yield found;
       } else if (found.lastIndex <= Math.min(core.appliedIndex, core.durableIndex)) {

@@ -105,24 +105,21 @@ export class ReplicaRepair<R> {
       retainedIndex,
       core.firstIndex > retainedIndex ? 0 : (gap?.firstIndex ?? 0),
     );
-    const isReadable = readableIndex <= retainedIndex;
-    const last = isReadable ? integrity.baseIndex : readableIndex - 1;
+    const last = readableIndex - 1;
     const loss = this.#config.stateMachine.describeLoss?.(first, last) ?? {
       what: `entries ${first} to ${last}`,
       remedy: `retain only entries after ${last}`,
     };
-    const what = isReadable ? "a snapshot before its retained entries" : loss.what;
-    const remedy = isReadable
-      ? `reads and writes work, but backups of its entries fail until ${loss.what} expire, or until you ${loss.remedy}`
-      : `to accept the loss, ${loss.remedy}`;
+    const remedy = `to accept the loss, ${loss.remedy}`;
+    const silent = core.configuration.members.length === 1 ? [] : this.#silent;
     const outlook =
-      this.#silent === null
+      silent === null
         ? "it waits for a repair from another replica"
-        : this.#silent.length > 0
-          ? `start node ${this.#silent.join(", ")}, which may be complete; otherwise ${remedy}`
+        : silent.length > 0
+          ? `start node ${silent.join(", ")}, which may be complete; otherwise ${remedy}`
           : `no replica is complete; ${remedy}`;
     const { groupId } = this.#config;
-    const reason = `${what}; ${outlook}`;
+    const reason = `${loss.what}; ${outlook}`;
     return new RaftError({ code: "DT_RAFT_INCOMPLETE", groupId, reason }, { cause });
   }
 
@@ -153,9 +150,8 @@ export class ReplicaRepair<R> {
       core.isReadable &&
       core.configuration === configuration &&
       !isJoint(configuration) &&
-      integrity.lack() === Lack.nothing &&
       !integrity.isUndecided &&
-      (replies.get(nodeId)?.lack ?? Lack.nothing) !== Lack.nothing &&
+      (replies.get(nodeId)?.lack ?? Lack.nothing) > integrity.lack() &&
       [...replies].every(isCaughtUp) &&
       clock.nowMs() >= this.#permittedUntilMs &&
       this.#scrubbed === scrubbed;
@@ -191,20 +187,34 @@ export class ReplicaRepair<R> {
         ([, reply]) => (reply?.storedIndex ?? Infinity) >= integrity.retainedIndex,
       );
     const kept = (await ask(true)).flatMap(([, reply]) => reply?.lack ?? []);
-    if (kept.every((lack) => lack === Lack.nothing)) {
+    if (!kept.includes(Lack.entries)) {
       return; // A leaving node is often down, and would delay the change.
     }
     // A node that is down must stay replaceable while a complete replica remains.
-    const silentLack = isForced || kept.includes(Lack.nothing) ? Infinity : UNKNOWN_LACK;
+    const silentLack = isForced || Math.min(...kept) < Lack.entries ? Infinity : UNKNOWN_LACK;
     const problems = (await ask(false))
       .filter(
-        ([, reply]) =>
-          (reply === null ? silentLack : (reply.lack ?? UNKNOWN_LACK)) < Math.max(...kept),
+        ([, reply]) => (reply === null ? silentLack : (reply.lack ?? UNKNOWN_LACK)) < Lack.entries,
       )
       .map(([id]) => `node ${id} must stay until the incomplete replicas are rebuilt or removed`);
     if (problems.length > 0) {
       throw new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
     }
+  }
+
+  /** The observers that may have entries but no state yet, because this leader sends the snapshot last. Null if it does not. */
+  statelessAmong(ids: readonly NodeId[]): Promise<NodeId[]> | null {
+    const { core, inspector, integrity } = this.#parts;
+    if (integrity.lack() === Lack.nothing) {
+      return null;
+    }
+    return inspector
+      .askAll({}, (id) => ids.includes(id) && core.configuration.observers.includes(id))
+      .then((replies) =>
+        [...replies].flatMap(([id, reply]) =>
+          reply === null || reply.storedIndex === 0 ? id : [],
+        ),
+      );
   }
 
   async #run(): Promise<void> {
@@ -229,6 +239,12 @@ export class ReplicaRepair<R> {
     this.#silent = null;
   }
 
+  /** A replica cannot start on a full disk. */
+  get #mayRestart(): boolean {
+    const { isReopened, needsSnapshot } = this.#parts.integrity;
+    return isReopened && !needsSnapshot && this.#config.stateMachine.lacksSpace !== true;
+  }
+
   async #attempt(): Promise<void> {
     const { core, inspector, integrity } = this.#parts;
     if (await this.#repairGaps()) {
@@ -245,15 +261,17 @@ export class ReplicaRepair<R> {
       .filter((other) => other.lack < lack)
       .toSorted((a, b) => a.lack - b.lack);
     const silent = replies.flatMap(([id, reply]) => (reply === null ? id : []));
-    this.#silent = better.length > 0 ? null : silent;
+    this.#silent = better.length > 0 || lack !== Lack.entries ? null : silent;
     const successor = better.find(({ id }) => core.configuration.voters.includes(id));
     const { id: rebuildId, lastIndex, leaderId, term } = core;
-    if (core.role === Role.leader && successor !== undefined) {
+    if (core.role === Role.leader && lack === Lack.entries && successor !== undefined) {
       await this.#actions.transferLeadership(successor.id);
-    } else if (integrity.isReopened && better.some(({ id }) => id === leaderId)) {
+    } else if (this.#mayRestart && better.some(({ id }) => id === leaderId)) {
       const reply = await inspector.ask(leaderId, { rebuildId, lastIndex });
       if (reply?.mayRebuild === true && core.term === term && integrity.lack() !== Lack.nothing) {
-        this.#actions.restart(this.problem(), true);
+        const { groupId } = this.#config;
+        const reason = `data that node ${leaderId} has; it restarts to copy it`;
+        this.#actions.restart(new RaftError({ code: "DT_RAFT_INCOMPLETE", groupId, reason }), true);
       }
     }
   }
@@ -266,16 +284,20 @@ export class ReplicaRepair<R> {
     const end = gaps.at(-1)?.lastIndex ?? -1;
     const startsFromSnapshot = snapshots !== null && asAsync(stateMachine)?.store === undefined;
     const isCovered = (): boolean => startsFromSnapshot && (snapshots.newest?.index ?? 0) > end;
-    if (
-      startsFromSnapshot &&
-      core.appliedIndex > end &&
-      (integrity.needsSnapshot || !isCovered())
-    ) {
-      await this.#actions.takeSnapshot();
+    try {
+      const isWanted = integrity.needsSnapshot || !isCovered();
+      if (startsFromSnapshot && core.appliedIndex > end && isWanted) {
+        await this.#actions.takeSnapshot();
+      }
+      integrity.needsSnapshot = false;
+    } catch (err) {
+      // A leader with a full disk must still yield.
+      integrity.needsSnapshot = true;
+      this.#deps.logger.warn({ groupId, err }, "failed to take a snapshot for a repair, retrying");
     }
-    integrity.needsSnapshot = false;
-    const mayRestart = integrity.isReopened && stateMachine.lacksSpace !== true;
-    const sources = mayRestart ? await Promise.all(gaps.map((gap) => this.#sourceOf(gap))) : [0];
+    const sources = this.#mayRestart
+      ? await Promise.all(gaps.map((gap) => this.#sourceOf(gap)))
+      : [0];
     if (!isCovered() && sources.includes(0)) {
       return false;
     }
@@ -314,5 +336,5 @@ export class ReplicaRepair<R> {
   }
 }
 
-/** A member of 0.4.0 or earlier does not report what it lacks. */
-const UNKNOWN_LACK = 0.5;
+/** A member of 0.4.0 or earlier does not report what it lacks. It is preferred only to a replica that lacks entries. */
+const UNKNOWN_LACK = 1.5;

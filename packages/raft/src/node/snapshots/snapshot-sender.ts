@@ -13,8 +13,6 @@ import { SnapshotTransfer } from "./snapshot-transfer.ts";
 
 /** Compaction deletes a store's snapshot, so it waits while an interrupted transfer can resume. */
 const STORE_RETRIES = 5;
-/** A leader without a snapshot before the retained entries first gives a complete member this many election timeouts to take over. */
-const HANDOVER_TIMEOUTS = 2;
 
 /** The state of sending to one follower: waiting for a slot, a snapshot or a retry, or transferring. */
 interface Delivery {
@@ -32,6 +30,8 @@ interface Delivery {
   builds: number;
   /** Every intact snapshot would make the follower skip retained entries. */
   isWithheld: boolean;
+  /** The follower is not known to accept the start of a log. */
+  needsContent: boolean;
   /** The commit index while it is withheld, and since when later entries have waited. */
   stalled: { readonly index: number; readonly sinceMs: number } | null;
   /** When a withheld follower is offered the start of the log. */
@@ -76,9 +76,9 @@ export class SnapshotSender {
     return [...this.#deliveries.values()].some(({ isWaiting, builds }) => isWaiting && builds > 1);
   }
 
-  /** Another leader may have a better snapshot for a follower. */
+  /** Only another leader can serve a follower. `ReplicaRepair` yields if this one lacks entries. */
   get isWithholding(): boolean {
-    return [...this.#deliveries.values()].some(({ isWithheld }) => isWithheld);
+    return [...this.#deliveries.values()].some((each) => each.isWithheld && each.needsContent);
   }
 
   /** Starts sending `to` a snapshot at or after `leastIndex`. */
@@ -96,8 +96,9 @@ export class SnapshotSender {
       isWaiting: false,
       builds: 0,
       isWithheld: false,
+      needsContent: false,
       stalled: null,
-      offerAtMs: this.#nextOfferMs(),
+      offerAtMs: 0,
       isOpening: false,
       retryAtMs: Infinity,
       transfer: null,
@@ -182,9 +183,9 @@ export class SnapshotSender {
       return;
     }
     if (skipsRetained && replayable === 0 && !this.#mustSeed(delivery)) {
-      this.#withhold(delivery);
-      if (firstIndex <= firstRetainedIndex() && clock.nowMs() >= delivery.offerAtMs) {
-        delivery.offerAtMs = this.#nextOfferMs();
+      this.#withhold(delivery, firstIndex > firstRetainedIndex());
+      if (clock.nowMs() >= delivery.offerAtMs) {
+        delivery.offerAtMs = clock.nowMs() + options.electionTimeoutMaxMs;
         this.#offerLogStart(delivery, firstIndex - 1, meta).catch((err: unknown) =>
           this.#onFailed(delivery, meta, err),
         );
@@ -226,17 +227,14 @@ export class SnapshotSender {
     );
   }
 
-  #nextOfferMs(): number {
-    return this.#parts.clock.nowMs() + HANDOVER_TIMEOUTS * this.#parts.options.electionTimeoutMaxMs;
-  }
-
   /** Lets a follower continue after `index`, although the oldest snapshot is `later`. */
   async #offerLogStart(delivery: Delivery, index: number, later: SnapshotMeta): Promise<void> {
-    const { core, inspector, log, send } = this.#parts;
+    const { core, firstRetainedIndex, inspector, log, send } = this.#parts;
     const { to } = delivery;
     // A member of 0.4.0 or earlier reports no `lack`, and would wait for the content.
-    const isSupported = (await inspector.ask(to, {}))?.lack !== undefined;
-    const [first] = isSupported ? await log.read(index + 1, index + 1, 1) : [];
+    delivery.needsContent = (await inspector.ask(to, {}))?.lack === undefined;
+    const canStart = !delivery.needsContent && index < firstRetainedIndex();
+    const [first] = canStart ? await log.read(index + 1, index + 1, 1) : [];
     if (
       first === undefined ||
       !this.#isCurrent(delivery) ||
@@ -294,10 +292,10 @@ export class SnapshotSender {
     this.#end(delivery, 0);
   }
 
-  #withhold(delivery: Delivery): void {
+  #withhold(delivery: Delivery, lacksEntries: boolean): void {
     const { groupId, logger } = this.#parts;
     if (!delivery.isWithheld) {
-      logger.error(
+      logger[lacksEntries ? "error" : "info"](
         { groupId, peer: delivery.to },
         "a follower cannot catch up, because no intact snapshot precedes the retained entries",
       );
