@@ -1,5 +1,6 @@
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "@dt/codec/internal";
 import { openSettings, Releases, type KvClient } from "@dt/kv";
 import { adoptCopy } from "@dt/raft-log-file";
@@ -23,6 +24,17 @@ async function writeLost(tree: KvClient): Promise<() => Promise<void>> {
     expect(await tree.get("lost/a")).toBeNull();
     await expect(watch.next()).rejects.toMatchObject({ code: "DT_KV_COMPACTED" });
   };
+}
+
+/** Corrupts the first entry of `writeLost` in group 2. */
+function corruptLost(site: Site, id: number): void {
+  const directory = join(site.dataDir(id), "2", "log");
+  const file = join(directory, readdirSync(directory).find((name) => name.endsWith("1.log")) ?? "");
+  writeFileSync(
+    file,
+    readFileSync(file, "latin1").replace("<lost entry>", "<lost ENTRY>"),
+    "latin1",
+  );
 }
 
 async function publish(tree: KvClient, color: string): Promise<void> {
@@ -284,18 +296,7 @@ test.each([1, 3])(
     const check = await writeLost(site.tree(2));
     await site.replicated(2);
     await site.stop();
-    for (const id of ids) {
-      const directory = join(site.dataDir(id), "2", "log");
-      const file = join(
-        directory,
-        readdirSync(directory).find((name) => name.endsWith("1.log")) ?? "",
-      );
-      writeFileSync(
-        file,
-        readFileSync(file, "latin1").replace("<lost entry>", "<lost ENTRY>"),
-        "latin1",
-      );
-    }
+    ids.forEach((id) => corruptLost(site, id));
     await Promise.all(ids.map((id) => site.start(id)));
     await until("the failure", () => site.node(1).health.incompleteReplicas === 1);
     await site.stop();
@@ -304,6 +305,26 @@ test.each([1, 3])(
     await check();
   },
 );
+
+test("entries that two replicas have dropped survive on the third", async () => {
+  const site = await Site.start(3);
+  await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
+  const tree = site.tree(2);
+  await writeLost(tree);
+  await site.replicated(2);
+  // A tick stores the commit index.
+  await sleep(QUICK.electionTimeoutMinMs);
+  await site.stop();
+  for (const id of [1, 2]) {
+    corruptLost(site, id);
+    await dropCorruptEntries(site.dataDir(id), [2]);
+  }
+  await site.start(1, 2);
+  // They have time to elect each other.
+  await sleep(3 * QUICK.electionTimeoutMaxMs);
+  await site.start(3);
+  expect(await tree.get("lost/b")).toMatchObject({ kind: "value" });
+});
 
 test("revisions stay as older versions compute them until the feature level rises", async () => {
   const site = await Site.start(1, { group: { ...QUICK, maxLevel: 4 } });

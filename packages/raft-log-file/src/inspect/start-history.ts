@@ -1,18 +1,14 @@
 import { join } from "node:path";
 import { historyTerm } from "@dt/raft/internal";
 import type { DataDirectory } from "../directory/data-directory.ts";
-import { removeHeardCommit } from "../directory/heard-commit-file.ts";
 import { statusPath } from "../directory/log-directory.ts";
 import { StatusFile } from "../directory/status-file.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 
-/**
- * Raises the term of a closed log, which may be corrupt, so that the group's next leader starts a new history. The replica forgets
- * the commits that it has heard of. Otherwise it would elect only a member that has the lost entries.
- */
+/** Raises the term of a closed log, which may be corrupt, so that the group's next leader starts a new history. */
 export async function startHistory(data: DataDirectory, groupId: number): Promise<void> {
-  const directory = join(data.path, String(groupId));
-  const file = await StatusFile.open(nodeFileSystem, statusPath(directory), {
+  const path = statusPath(join(data.path, String(groupId)));
+  const file = await StatusFile.open(nodeFileSystem, path, {
     groupId,
     storeId: data.identity.storeId,
   });
@@ -24,6 +20,4 @@ export async function startHistory(data: DataDirectory, groupId: number): Promis
   } finally {
     await file.close();
   }
-  await removeHeardCommit(nodeFileSystem, directory);
-  await nodeFileSystem.syncDirectory(directory);
 }

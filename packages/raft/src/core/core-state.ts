@@ -122,6 +122,8 @@ export class CoreState {
   /** Pre-candidate after such a crash: the members that it withdraws for, and those that it has asked twice. */
   failover: { readonly preferred: readonly NodeId[]; readonly asked: readonly NodeId[] } | null =
     null;
+  /** What the other members have reported since the last leader: see `acceptLoss`. */
+  logEnds: Readonly<Record<NodeId, { index: number; term: number }>> | null = null;
   /** A timeout was already postponed after a process stall, so the next one is not. */
   isStallExcused = false;
 
@@ -367,6 +369,7 @@ export class CoreState {
     this.heardLeaderMs = from.heardLeaderMs;
     this.isLeaderDown = from.isLeaderDown;
     this.failover = from.failover;
+    this.logEnds = from.logEnds;
     this.isStallExcused = from.isStallExcused;
     this.term = from.term;
     this.vote = from.vote;

@@ -10,6 +10,7 @@ import {
   recountVotes,
   tickElection,
 } from "./election/candidate.ts";
+import { noteLogEnd } from "./election/accepted-loss.ts";
 import { onPeerDown, outranks } from "./election/failover.ts";
 import { onAppend, onHeartbeat, releaseAcks } from "./replication/follower.ts";
 import { freshSinceMs, noteFreshness } from "./read/freshness.ts";
@@ -126,6 +127,7 @@ function receive(s: CoreState, message: Message): void {
   }
   switch (message.kind) {
     case MessageKind.preVote:
+      noteLogEnd(s, message);
       onVoteRequest(s, message, outranks(s, message));
       break;
     case MessageKind.vote:

@@ -21,6 +21,7 @@ import {
   restartElectionTimer,
   startElectionTimer,
 } from "./timing.ts";
+import { acceptLoss, awaitsLostCommits } from "./accepted-loss.ts";
 import { replyToVote } from "./voter.ts";
 import { askWitnesses, finishReleases } from "../witness/witnessing.ts";
 
@@ -41,6 +42,12 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
     if (s.leaderId !== 0) {
       // Like a candidate, it no longer reports the silent leader, or sends clients there.
       becomeFollower(s, s.term, 0);
+    }
+    if (s.isVoter && awaitsLostCommits(s, s.term)) {
+      // A pre-vote for the current term only reports the end of the log.
+      startElectionTimer(s);
+      askPeers(s, MessageKind.preVote, s.term);
+      acceptLoss(s);
     }
     askAboutRemoval(s);
     return;
@@ -87,7 +94,7 @@ function askAboutRemoval(s: CoreState): void {
 export function onCampaign(s: CoreState, token: number, mayLose: boolean): void {
   const isFree = s.isLeaderLeaseless || !isLeaderAlive(s);
   if (mayLose && isFree) {
-    forgetCommit(s);
+    forgetCommit(s, s.log.lastIndex, s.log.lastTerm);
   }
   const may = s.role === Role.leader || (isFree && mayCampaign(s));
   (s.out.answers ??= []).push({

@@ -49,6 +49,7 @@ export function campaignDelayMs(s: CoreState): number {
 export function leaderHeard(s: CoreState): void {
   s.heardLeaderMs = s.nowMs;
   s.isLeaderDown = false;
+  s.logEnds = null;
   s.isStallExcused = false;
   restartElectionTimer(s);
 }

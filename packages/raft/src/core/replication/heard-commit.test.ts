@@ -115,3 +115,26 @@ test("an entry that differs from the leader's is not acknowledged, despite equal
   const other = append({ term: 2, prevIndex: 1, prevTerm: 1, batches: [theirs], commitIndex: 2 });
   expect(() => node.receive(other)).toThrow("same index and term are identical");
 });
+
+describe("after an operator has dropped committed entries", () => {
+  const TERM = 2 ** 25;
+
+  test.each([TERM, 2])(
+    "a node in term %i campaigns once every voter is known to lack them",
+    (term) => {
+      const node = new HandDriven({ ...LAGGING, hardState: { term } });
+      node.receive(preVote(TERM, 3, 1, 2));
+      node.pass(10_000);
+      expect([node.core.role, node.core.term]).toEqual([Role.follower, TERM]);
+      node.receive(preVote(TERM, 2, 1, 3));
+      node.tickUntil(Role.preCandidate);
+    },
+  );
+
+  test("only the longest remaining log gets a vote", () => {
+    const node = idleFollower({ ...LAGGING, hardState: { term: TERM } });
+    node.receive(preVote(TERM, 4, 1, 3));
+    expect(node.receive(preVote(TERM + 1, 3, 1, 2)).messages).toMatchObject([{ granted: false }]);
+    expect(node.receive(preVote(TERM + 1, 4, 1, 3)).messages).toMatchObject([{ granted: true }]);
+  });
+});

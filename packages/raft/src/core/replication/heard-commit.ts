@@ -17,10 +17,10 @@ export function hearCommit(s: CoreState, index: number, entryTerm = 0): void {
   }
 }
 
-/** Forgets the known commits that this node lacks, after an operator has accepted their loss. */
-export function forgetCommit(s: CoreState): void {
-  s.heardCommitIndex = Math.min(s.heardCommitIndex, s.log.lastIndex);
-  s.heardEntryTerm = Math.min(s.heardEntryTerm, s.log.lastTerm);
+/** Forgets the known commits after (index, term), once an operator has accepted their loss. */
+export function forgetCommit(s: CoreState, index: number, term: number): void {
+  s.heardCommitIndex = Math.min(s.heardCommitIndex, index);
+  s.heardEntryTerm = Math.min(s.heardEntryTerm, term);
 }
 
 /**
