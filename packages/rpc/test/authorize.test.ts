@@ -108,6 +108,9 @@ describe("authorize", () => {
     const late = failureOf(client.call(ECHO, 0, 20, writeText, "", readText));
     await until("the questions", () => waiting.length === 2);
     connection?.cancel(call, null);
+    // The server counts the timeout from the arrival of the request, so it expires later than the client's.
+    const arrivedMs = performance.now();
+    await until("the server's deadline", () => performance.now() > arrivedMs + 100);
     expect((await late).code).toBe("DT_RPC_TIMEOUT");
     const last = client.call(ECHO, 0, 5000, writeText, "last", readText);
     await until("the last question", () => waiting.length === 3);
