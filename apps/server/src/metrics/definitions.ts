@@ -121,7 +121,7 @@ export const METRICS = {
     define(
       "dt_raft_incomplete_replicas",
       "gauge",
-      "Replicas on this node that cannot start, or lack retained entries or a snapshot before them.",
+      "Replicas on this node that cannot start, or lack retained entries.",
     ),
     define(
       "dt_raft_replica_diverged",

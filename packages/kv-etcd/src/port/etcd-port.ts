@@ -35,7 +35,7 @@ export interface EtcdPortOptions {
   readonly refusal?: (headers: IncomingHttpHeaders) => HttpRejection | null;
   /** Called with unexpected errors, which indicate a bug in this package, and the client's address. Default: ignores them. */
   readonly onError?: (error: unknown, address: string) => void;
-  /** Called when the port closes a connection that violates HTTP/2 or cancels too many calls. Default: ignores it. */
+  /** Called when the port closes a connection that violates HTTP/2 or, from Node 26, cancels too many calls. Default: ignores it. */
   readonly onProtocolError?: (error: Error, address: string) => void;
 }
 
