@@ -110,24 +110,21 @@ it("keeps a connection that cancels thousands of watches", async () => {
   expect(headers[":status"]).toBe(200);
 });
 
-// Node 22.12 and 24.11 close such a connection without an error.
-it.skipIf(Number.parseInt(process.versions.node) < 26)(
-  "reports a connection that exceeds the limit on canceled calls",
-  async () => {
-    const addresses: string[] = [];
-    const socket = openSocket(
-      await listen(new BusyHost(), { onProtocolError: (_, address) => addresses.push(address) }),
-    );
-    const [settings, get, cancel] = [
-      "000000040000000000",
-      "000006010500000001828684010161",
-      "00000403000000000100000008",
-    ];
-    socket.resume().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-    socket.write(Buffer.from(settings + get + cancel.repeat(100_000), "hex"));
-    await expect.poll(() => addresses).toEqual([expect.stringContaining("127.0.0.1:")]);
-  },
-);
+it("reports a connection that exceeds the limit on canceled calls", async ({ skip }) => {
+  skip(Number.parseInt(process.versions.node) < 26, "older versions of Node report no error");
+  const addresses: string[] = [];
+  const socket = openSocket(
+    await listen(new BusyHost(), { onProtocolError: (_, address) => addresses.push(address) }),
+  );
+  const [settings, get, cancel] = [
+    "000000040000000000",
+    "000006010500000001828684010161",
+    "00000403000000000100000008",
+  ];
+  socket.resume().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+  socket.write(Buffer.from(settings + get + cancel.repeat(100_000), "hex"));
+  await expect.poll(() => addresses).toEqual([expect.stringContaining("127.0.0.1:")]);
+});
 
 it("buffers little for an unread watch and serves other calls", async () => {
   const host = new BusyHost();
