@@ -47,6 +47,8 @@ export class KeyLoad implements Workload {
 
   allowLoss(): void {
     this.#keys.clear();
+    // Progress then shows that the client of every port has met the new history.
+    this.#acknowledged.fill(0);
     this.#count += OPERATIONS_PER_KEY;
   }
 
