@@ -13,6 +13,7 @@ import { expect, onTestFinished, test, vi, type TestContext } from "vitest";
 import type { ClusterNode } from "../../src/index.ts";
 import { startWorkloads, untilProgress } from "./all-workloads.ts";
 import { controlClientNetwork } from "./client-network.ts";
+import { UNHEALTHY } from "./one-address.ts";
 import { APP, SecuredCluster } from "./secured-cluster.ts";
 import { Loops } from "./workload.ts";
 
@@ -33,6 +34,7 @@ test("all clients follow a promoted region, while the old one keeps writing unti
 
   const otherPorts = old.flatMap((node) => [node.httpPort, node.etcdPort, node.kafkaPort]);
   network.block([...old.map(({ port }) => port), ...otherPorts]);
+  old.forEach((node) => UNHEALTHY.add(node));
   const oldClients = new Loops();
   let oldRevision = 0;
   oldClients.add(200, async () => {
@@ -54,6 +56,7 @@ test("all clients follow a promoted region, while the old one keeps writing unti
 
   // Only native clients can tell the histories apart.
   network.block(otherPorts);
+  old.forEach((node) => UNHEALTHY.delete(node));
   const before = oldRevision;
   await untilProgress(workloads);
   await until("another write in the old region", () => oldRevision > before);

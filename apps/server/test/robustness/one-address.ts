@@ -2,11 +2,14 @@ import { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { freePorts } from "@dt/raft/testing";
 import { onTestFinished } from "vitest";
-import type { Cluster } from "../../src/index.ts";
+import type { Cluster, ClusterNode } from "../../src/index.ts";
 import { startBalancer } from "../balancer.ts";
 
 /** A TLS client that expects this server name is outside the cluster's network. */
 export const OUTSIDE_NAME = "localhost";
+
+/** The nodes that fail the health check of their load balancer. */
+export const UNHEALTHY: WeakSet<ClusterNode> = new WeakSet();
 
 /** Starts a round-robin load balancer, and resolves with its address. Clients outside cannot connect to a node directly. */
 export async function hideBehindBalancer({ nodes }: Cluster): Promise<string> {
@@ -23,5 +26,9 @@ export async function hideBehindBalancer({ nodes }: Cluster): Promise<string> {
   Socket.prototype.connect = filtered;
   onTestFinished(() => void (Socket.prototype.connect = connect));
   let count = 0;
-  return `127.0.0.1:${await startBalancer(() => nodes[count++ % nodes.length]?.port ?? 0)}`;
+  const choose = (): number => {
+    const healthy = nodes.filter((node) => !UNHEALTHY.has(node));
+    return healthy[count++ % healthy.length]?.port ?? 0;
+  };
+  return `127.0.0.1:${await startBalancer(choose)}`;
 }
