@@ -404,6 +404,28 @@ describe("the size limit", () => {
   });
 });
 
+it("old values that a reader retains delay large writes before small ones", async () => {
+  const { kv, tree } = await start();
+  const limits = [memoryBudget.limitBytes, treeMemory.limitBytes] as const;
+  onTestFinished(() => void ([memoryBudget.limitBytes, treeMemory.limitBytes] = limits));
+  treeMemory.sweep();
+  memoryBudget.limitBytes = 8 << 20;
+  const large = Buffer.alloc(500_000);
+  const pin = tree.history.pin(await kv.put("large", large));
+  for (let i = 0; i < 20; i++) {
+    await kv.put("large", large);
+  }
+  treeMemory.limitBytes = treeMemory.usedBytes + treeMemory.retainedBytes;
+  await kv.put("small", "value");
+  const brief = { timeoutMs: 300 };
+  await expect(kv.put("large", large, brief)).rejects.toThrow("DT_RAFT_");
+  // The share of small writes is bounded too.
+  treeMemory.limitBytes *= 0.9;
+  await expect(kv.put("small", "value", brief)).rejects.toThrow("DT_RAFT_");
+  tree.history.unpin(pin);
+  await kv.put("large", large);
+});
+
 it("all histories share one limit, and the small ones stay whole", async () => {
   const [busy, other, quiet] = [await start(), await start(), await start()];
   const { limitBytes } = memoryBudget;

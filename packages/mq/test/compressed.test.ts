@@ -23,6 +23,7 @@ import { asJob, MqClient, type ReceivedMessage, type UnreadableError } from "../
 import { findMessageTime } from "../src/internal.ts";
 import { checkPacked } from "../src/server/produce/check-packed.ts";
 import { runPaced } from "../src/server/resources.ts";
+import { visitRecords } from "../src/server/unpack.ts";
 import { SLICE_BYTES, type Slices } from "../src/batch/slices.ts";
 import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 import { packedBatch, PACKERS } from "./packers.ts";
@@ -330,4 +331,13 @@ it("runs a bounded number of slices in one turn of the event loop, however many 
   await Promise.all(Array.from({ length: 50 }, () => runPaced(work(), SLICE_BYTES)));
   clearImmediate(immediate);
   expect(most).toBeLessThanOrEqual(16);
+});
+
+it.each(PACKERS)("frees the large output of %s right after a scan", async (_, codec, pack) => {
+  const batch = packedBatch(plain({ value: Buffer.alloc(2 << 20) }), codec, pack);
+  const seen: Buffer[] = [];
+  for (let scan = 0; scan < 2; scan++) {
+    expect(await visitRecords(batch, ({ buf }) => void seen.push(buf))).toBeNull();
+  }
+  expect(seen.map(({ length }) => length)).toEqual([0, 0]);
 });

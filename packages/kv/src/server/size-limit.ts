@@ -22,6 +22,9 @@ import { treeMemory } from "./tree-memory.ts";
 const SWEEP_MS = 100;
 /** How much leases and their small keys may add to a full tree, so that locks and elections keep working. */
 const LEASE_ALLOWANCE_BYTES = 4 << 20;
+/** A slow reader can retain old values for many seconds. Large writes wait for it first, because small ones get this share in addition. */
+const SMALL_WRITE_SHARE = 1 / 16;
+const SMALL_WRITE_BYTES = 16 << 10;
 
 /**
  * Returns a handle whose `propose` enforces the size limits: `maxTreeBytes` for this tree, and `treeMemory` for all of
@@ -111,7 +114,9 @@ class SizeLimit extends ProposalFilter {
   }
 
   #fitsNow(bytes: number, heapBytes: number): boolean {
-    const { proposedBytes, retainedBytes } = treeMemory;
+    const { proposedBytes, limitBytes } = treeMemory;
+    const allowance = bytes <= SMALL_WRITE_BYTES ? limitBytes * SMALL_WRITE_SHARE : 0;
+    const retainedBytes = Math.max(0, treeMemory.retainedBytes - allowance);
     return (
       this.#tree.bytes + this.proposedBytes + bytes <= this.#maxBytes &&
       treeMemory.fits(proposedBytes + retainedBytes + bytes, proposedBytes + heapBytes)

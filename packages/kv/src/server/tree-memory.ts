@@ -65,8 +65,8 @@ export class TreeMemory {
    * A write counts as adding data if it could create a key or enlarge a value, even if it also deletes
    * keys. Leases and their values of up to 4 KiB may add another 4 MiB.
    *
-   * Close to the limit, a write can also fail with DT_RAFT_PROPOSALS_FULL while other writes are in flight;
-   * retry it.
+   * Close to the limit, a write can also fail with DT_RAFT_PROPOSALS_FULL while other writes are in flight, or while
+   * slow readers retain deleted values; retry it. Those values delay writes of more than 16 KiB first.
    */
   get limitBytes(): number {
     return this.#limitBytes;

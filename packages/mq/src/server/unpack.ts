@@ -8,6 +8,7 @@ import { BATCH_HEADER_BYTES, codecOf, MAX_UNPACKED_BYTES, recordCount } from "..
 import { lz4Slices } from "../batch/read-lz4.ts";
 import { snappySlices } from "../batch/read-snappy.ts";
 import type { RecordCursor } from "../batch/record-cursor.ts";
+import type { Slices } from "../batch/slices.ts";
 import { walkRecords } from "../batch/walk-records.ts";
 import type { RejectionCode } from "../rejection.ts";
 import { pace, runPaced } from "./resources.ts";
@@ -110,17 +111,34 @@ function rejectionOf(error: unknown): RejectionCode {
     : "DT_MQ_BATCH_MALFORMED";
 }
 
-/** Calls `visit` for the records of a batch, like `walkRecords`. Resolves with a rejection code if the batch is invalid. */
-export async function visitRecords(
+/**
+ * Runs `scan` on the records of a batch, and frees them. `scan` must keep no view of them. Resolves with a rejection code if the
+ * batch is invalid.
+ */
+export async function scanRecords(
   batch: Buffer,
-  visit: (cursor: RecordCursor, at: number) => boolean | void,
+  scan: (records: Buffer) => Slices<RejectionCode | null>,
 ): Promise<RejectionCode | null> {
   const unpacked = await unpack(batch);
   if (typeof unpacked === "string") {
     return unpacked;
   }
   const { records, release } = unpacked;
-  return runPaced(walkRecords(records, recordCount(batch, 0), visit), records.length).finally(
-    release,
-  );
+  try {
+    return await runPaced(scan(records), records.length);
+  } finally {
+    release();
+    if (records.length > SMALL_BYTES && codecOf(batch, 0) !== 0) {
+      // The budget does not count garbage, and the next batch would be decompressed before the next collection.
+      (records.buffer as ArrayBuffer).transfer(0);
+    }
+  }
+}
+
+/** Calls `visit` for the records of a batch, like `walkRecords`. */
+export function visitRecords(
+  batch: Buffer,
+  visit: (cursor: RecordCursor, at: number) => boolean | void,
+): Promise<RejectionCode | null> {
+  return scanRecords(batch, (records) => walkRecords(records, recordCount(batch, 0), visit));
 }

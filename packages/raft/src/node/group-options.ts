@@ -15,7 +15,10 @@ export interface GroupOptions extends Partial<CoreOptions> {
   readonly tickMs?: number;
   /** Maximum number of pending writes. Further writes fail with DT_RAFT_PROPOSALS_FULL. Default 50,000. */
   readonly maxPendingProposals?: number;
-  /** Maximum total size of pending writes in bytes. Default 256 MiB. */
+  /**
+   * Maximum total size of pending writes in bytes. Default 256 MiB. Writes of up to 1/16,384 of it, 16 KiB by default, may exceed it by
+   * a sixteenth, so that bulk writers are rejected first.
+   */
   readonly maxPendingBytes?: number;
   /** Maximum number of reads waiting for confirmation. Default 100,000. */
   readonly maxPendingReads?: number;

@@ -32,6 +32,21 @@ function followerOf(cluster: GroupCluster, leaderId: number): number {
   return cluster.nodes.find(({ id }) => id !== leaderId)?.id ?? 0;
 }
 
+test("a queue that bulk writes have filled still accepts a bounded amount of small writes", async () => {
+  const cluster = new GroupCluster(3, { maxPendingBytes: 1 << 20, maxEntryBytes: 1 << 20 });
+  await cluster.start();
+  const { group } = await cluster.leader();
+  const accepted = (count: number, bytes: number): number =>
+    Array.from({ length: count }, () => cluster.propose(group, "x".repeat(bytes))).filter(
+      ({ text }) => !text.includes("PROPOSALS_FULL"),
+    ).length;
+  expect(accepted(2, 1 << 20)).toBe(1);
+  expect(accepted(1, 65)).toBe(0);
+  const small = accepted(2000, 64);
+  expect(small).toBeGreaterThan(500);
+  expect(small).toBeLessThanOrEqual(1024);
+});
+
 describe("one follower", () => {
   test("R20 that is silent for a minute does not slow the others and gets at most its window", async () => {
     const cluster = new GroupCluster(3, { windowAppends: 8 });

@@ -16,8 +16,7 @@ import type { Slices } from "../../batch/slices.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import { walkRecords } from "../../batch/walk-records.ts";
 import type { RejectionCode } from "../../rejection.ts";
-import { runPaced } from "../resources.ts";
-import { unpack } from "../unpack.ts";
+import { scanRecords } from "../unpack.ts";
 
 const ZSTD_ID = 4;
 
@@ -34,20 +33,15 @@ export async function checkPacked(
     // Node.js before 22.15 has no zstd. The producers and consumers of such a broker may still have it.
     return needsKeys ? "DT_MQ_BATCH_NOT_SUPPORTED" : 0;
   }
-  const unpacked = await unpack(batch);
-  if (typeof unpacked === "string") {
-    return unpacked;
-  }
-  const { records, release } = unpacked;
   let maxDelta = -Infinity;
   let dueMs = 0;
   let lacksKey = false;
-  const slices = checkRecords(batch, records, (cursor) => {
+  const visit = (cursor: RecordCursor): void => {
     maxDelta = Math.max(maxDelta, cursor.timestampDelta);
     lacksKey ||= cursor.keyStart < 0;
     dueMs = Math.max(dueMs, readDueMs(cursor));
-  });
-  const rejection = await runPaced(slices, records.length).finally(release);
+  };
+  const rejection = await scanRecords(batch, (records) => checkRecords(batch, records, visit));
   const latestMs = readInt64(batch, BatchField.baseTimestamp) + maxDelta;
   if (rejection !== null || latestMs < 0) {
     return rejection ?? "DT_MQ_BATCH_MALFORMED";

@@ -86,6 +86,8 @@ export class OpenBatch {
     memoryBudget.charge("decompression", indexBytes);
     this.release = () => {
       memoryBudget.release("decompression", indexBytes);
+      // The shared cursor would retain the records.
+      cursor.reset(UNREADABLE.records, 0, 0);
       release();
     };
   }

@@ -26,6 +26,9 @@ import type { TurnSignal } from "../scheduler/turn-signal.ts";
 
 /** Writes up to this size are not checked against the other members' limits. */
 const SMALL_PAYLOAD_BYTES = 4096;
+/** See `GroupOptions.maxPendingBytes`. */
+const SMALL_WRITE_DIVISOR = 16_384;
+const SMALL_WRITE_SHARE = 1 / 16;
 
 export interface ProposalParts<R> {
   readonly groupId: number;
@@ -239,7 +242,9 @@ export class ProposalStage<R> {
     if (payloadBytes > maxPayloadBytes) {
       return new RaftError({ code: "DT_RAFT_ENTRY_TOO_LARGE", payloadBytes, maxPayloadBytes });
     }
-    if (pending >= maxPendingProposals || pendingBytes + payloadBytes > maxPendingBytes) {
+    const isSmall = payloadBytes * SMALL_WRITE_DIVISOR <= maxPendingBytes;
+    const maxBytes = isSmall ? maxPendingBytes * (1 + SMALL_WRITE_SHARE) : maxPendingBytes;
+    if (pending >= maxPendingProposals || pendingBytes + payloadBytes > maxBytes) {
       return new RaftError({ code: "DT_RAFT_PROPOSALS_FULL", pending, pendingBytes });
     }
     return this.#diskRejection(null);
