@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { errorCodeOf } from "@dt/codec/internal";
 import {
   isSnapshotNotFound,
   RaftError,
@@ -16,6 +17,9 @@ import { BackupDefinition, type BackupPart, type SaveRequest } from "../gen/back
 
 /** Administration commands: only nodes and administrators may send them. */
 export const BACKUP_COMMANDS = { save: 68 } as const;
+
+/** A read of entries that no retry can bring back fails with one of these. */
+const LOST_CODES = new Set<unknown>(["DT_LOG_CORRUPT", "DT_LOG_COMPACTED", "DT_RAFT_COMPACTED"]);
 
 /** The bytes read from the log or from a snapshot at a time. */
 const READ_BYTES = 1 << 20;
@@ -127,9 +131,11 @@ async function* logBefore(
     for await (const _ of entriesOf(group, (start?.index ?? 0) + 1, first - 1)) {
       yield KEEPALIVE;
     }
-  } catch {
-    // Those entries are not retained. An error that affects the others recurs.
-    // The previous entry may be lost. All restored replicas give it the term of the first one.
+  } catch (error) {
+    if (!LOST_CODES.has(errorCodeOf(error))) {
+      throw error;
+    }
+    // Those entries are not retained, and the previous one may be lost. All restored replicas give it the term of the first one.
     const [{ term, prevChain: chain }] = (await group.batches(first, 1)).batches as [EntryBatch];
     const meta = { ...NO_SNAPSHOT, id: LOG_START_ID, index: first - 1, term, chain };
     yield* contentOf({ meta, read: () => Promise.resolve(NOTHING) }, endIndex, identity());
