@@ -257,13 +257,8 @@ test(
         never: "0x9",
         once: "0 86400x8",
         daily: "0+86400x9",
-        restarted: "0x9",
-      },
-      process_start_time_seconds: {
-        never: "0x9",
-        once: "0x9",
-        daily: "0x9",
-        restarted: "0x4 432000x4",
+        restarted: "0+86400x4 0x4",
+        added: "_x5 0x4",
       },
     };
     expect(
