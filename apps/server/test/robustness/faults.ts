@@ -1,4 +1,4 @@
-import { appendFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect } from "vitest";
@@ -10,6 +10,9 @@ import { GRACE_MS } from "./visitors.ts";
 
 /** How long clients use a node that cannot know the current permissions. */
 const ALONE_MS = 3000;
+const RESET_INTERVAL_MS = 2000;
+/** Roles, as the log shows them. */
+const [PRE_CANDIDATE, CANDIDATE] = ["1", "2"];
 
 type End = () => Promise<void> | void;
 
@@ -26,6 +29,21 @@ export const FAULTS: Record<
   pause: (node) => {
     node.pause();
     return () => node.resume();
+  },
+
+  // First one direction of the node's links, and then all links at once.
+  "connection resets": async (node, { cluster }) => {
+    const logs = cluster.nodes.map(({ logFile }) => ({ logFile, size: statSync(logFile).size }));
+    for (const nodes of [[node], cluster.nodes, cluster.nodes]) {
+      nodes.forEach(({ pid }) => process.kill(pid, "SIGUSR2"));
+      await pause(RESET_INTERVAL_MS);
+    }
+    for (const { logFile, size } of logs) {
+      const log = readFileSync(logFile).subarray(size).toString();
+      expect(log).toMatch(/reset [1-9]\d* connections/u);
+      expect(electionsOf(log), `elections after a reset:\n${log}`).toEqual([]);
+    }
+    return () => {};
   },
 
   "full disk": (node, secured) => {
@@ -65,6 +83,17 @@ export const FAULTS: Record<
     return () => deploy(node, 1, secured);
   },
 };
+
+/** The groups in which a node has won a pre-vote, according to its log. A leadership transfer has no pre-vote. */
+function electionsOf(log: string): string[] {
+  const roles = new Map<string, string>();
+  const changes = log.matchAll(/"groupId":(\d+).*"role":(\d).*"role changed"/gu);
+  return [...changes].flatMap(([, group = "", role = ""]) => {
+    const hasWon = roles.get(group) === PRE_CANDIDATE && role === CANDIDATE;
+    roles.set(group, role);
+    return hasWon ? group : [];
+  });
+}
 
 /** Restarts a node gracefully with a version of the service. */
 async function deploy(
