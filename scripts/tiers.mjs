@@ -69,6 +69,8 @@ export const TIERS = {
     "packages/cluster/test/readme",
     "packages/service/test/logged-inputs",
     "packages/service/test/deploy",
+    "packages/service/test/slow-calls",
+    "packages/service/test/export",
     "packages/service/test/processes",
     "packages/service/test/operations",
     "packages/service/test/upgrade",

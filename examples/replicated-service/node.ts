@@ -7,5 +7,6 @@ const node = await serve(Seats, {
   nodeId: Number(id),
   dataDir: `data/${id}`,
   denyKeyValue: true,
+  maxBlockMs: 5000,
 });
 process.once("SIGINT", node.close).once("SIGTERM", node.close);

@@ -69,7 +69,7 @@ const EXEMPT: Readonly<Record<string, string>> = {
     "kv get, kv list, kv tree, kv history, kv diff, kv watch, kv export, config list, config get, config export, config exec, " +
     "config diff, config rollout, config history, config who, mq topic list, mq topic describe, mq group list, mq group describe, " +
     "mq queue list, mq queue status, mq job get, mq job list, mq job result, mq dead-letters list, mq schedule list, mq tail, " +
-    "cluster status, cluster nodes, cluster members, cluster groups, top, auth role, auth can-i, audit, service status, service sql",
+    "cluster status, cluster nodes, cluster members, cluster groups, top, auth role, auth can-i, audit, service status, service sql, service export",
   "works on local files or processes":
     "dev, server, log verify, log dump, log repair, log adopt, log recover, backup verify, backup restore, snapshot list, " +
     "snapshot verify, snapshot save, snapshot restore, auth secret, auth token, completion, sim",

@@ -322,6 +322,7 @@ test("dt service", async () => {
   const script = `
     service call visits add
     service status
+    service export visits visits.db
     service sql visits SELECT(SELECT(count(*))FROM(visits))+41`;
   expect(await run(script, reachable)).toContain("42");
 });

@@ -1,5 +1,6 @@
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret } from "@dt/rpc";
 import { defineService, reject, serve, serviceSecurity } from "@dt/service";
@@ -134,6 +135,16 @@ test("with TLS and logins, users call a service, and only administrators inspect
     await expect.poll(async () => (await dt(missing, { cwd })).stderr).toContain("--group");
   }
   expect(await failure("admin", ...sql("SELECT missing"))).not.toContain("leader:");
+  expect((await run("admin", ...sql("PRAGMA integrity_check"))).stdout).toMatch(/^ok$/mu);
+  const save = ["service", "export", "seats", "--shard", "1", "seats.db"];
+  expect(await failure("ann", ...save)).toContain("DT_RPC_DENIED");
+  expect(globSync("seats.db*", { cwd })).toEqual([]);
+  expect(await run("admin", ...save)).toMatchObject({ code: 0 });
+  expect(await failure("admin", ...save)).toContain("seats.db already exists");
+  using exported = new DatabaseSync(join(cwd, "seats.db"));
+  expect(exported.prepare("SELECT name, owner FROM sqlite_schema, seats").all()).toEqual([
+    { name: "seats", owner: "scram:ann" },
+  ]);
   const copy = join(cwd, "copy.db");
   for (const text of [
     "DELETE FROM seats RETURNING seat",

@@ -1,4 +1,5 @@
 // For the other packages of this repository. These names can change in any release.
+export { CREDENTIAL_SOURCES, type CredentialSource } from "./auth/credential-sources.ts";
 export { linkOptionsOf } from "./auth/login-options.ts";
 export { isPermanentFailure } from "./client.ts";
 export { withMethod } from "./errors.ts";

@@ -2,6 +2,8 @@ import { OptionChecker } from "@dt/codec/internal";
 import { RpcError, ServiceError, Status } from "@dt/rpc";
 import { RAW } from "@dt/rpc/internal";
 
+/** The same call is blocking another node, or has ended one by exceeding `maxBlockMs`. Correct the method or its data. */
+export const BLOCKED = "DT_SERVICE_BLOCKED";
 /** A statement violated a constraint. */
 export const CONSTRAINT = "DT_SERVICE_CONSTRAINT";
 /** In a node's log: its replica got another result than the leader. It has stopped, unless the service ignores divergence. The message says how to continue. */
@@ -10,7 +12,7 @@ export const DIVERGED = "DT_SERVICE_DIVERGED";
 export const FAILED = "DT_SERVICE_FAILED";
 /** The input is not JSON, or does not match the schema. */
 export const INPUT = "DT_SERVICE_INPUT";
-/** A live read or a query of `dt service sql` exceeds a limit, which the message names. */
+/** A live read, `dt service sql` or `dt service export` exceeds a limit, which the message names. */
 export const LIMIT = "DT_SERVICE_LIMIT";
 /** An HTTP request has no caller, names no exposed method, or has the wrong verb, content type or size. */
 export const REQUEST = "DT_SERVICE_REQUEST";

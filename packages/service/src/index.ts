@@ -30,4 +30,5 @@ export type { RpcServeOptions, RunningService } from "./server/serve-rpc.ts";
 export { serviceKind } from "./server/service-kind.ts";
 export type { Database, Query, SqliteDatabase, SqlValue } from "./sqlite/database.ts";
 export { importDatabase } from "./sqlite/import-database.ts";
+export type { WatchdogOptions } from "./watchdog/watchdog.ts";
 export { isDtError } from "@dt/rpc";

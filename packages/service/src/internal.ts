@@ -2,7 +2,7 @@
 export { FIRST_GROUP } from "./definition/description.ts";
 export { checkFirstGroup, firstGroupOf } from "./inspection/first-group.ts";
 export type { ReplicaReport } from "./inspection/protocol.ts";
-export { queryService } from "./inspection/query-service.ts";
+export { exportService, queryService } from "./inspection/query-service.ts";
 export {
   type ReplicaStatus,
   serviceStatus,

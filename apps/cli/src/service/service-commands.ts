@@ -1,9 +1,13 @@
+import { existsSync } from "node:fs";
+import { rename, rm, writeFile } from "node:fs/promises";
+import { resolve } from "node:path";
 import { ClusterAdmin } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
 import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import { connect, type Method, type Service } from "@dt/service";
 import {
   checkFirstGroup,
+  exportService,
   FIRST_GROUP,
   firstGroupOf,
   queryService,
@@ -13,7 +17,7 @@ import {
 import type { Command } from "commander";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
-import { usageError } from "../cli-error.ts";
+import { fileError, usageError } from "../cli-error.ts";
 import { type ConnectOptions, withCluster, withConnectOptions } from "../client/connect.ts";
 import { resolveEndpoints } from "../client/endpoints.ts";
 import { resolveSecurity } from "../client/security-options.ts";
@@ -74,6 +78,19 @@ export function registerServiceCommands(program: Command, context: CliContext): 
     .argument("<query>")
     .action((name: string, query: string, options: AdminCommandOptions & ShardOptions) =>
       sql(context, name, query, options),
+    );
+  withShardOptions(withConnectOptions(service.command("export")))
+    .description("write a shard's database as a plain SQLite file, as an administrator")
+    .addHelpText(
+      "after",
+      notes(
+        "The file has every write that was acknowledged before the command. Its unused pages can contain deleted rows until you run `VACUUM` on it.",
+      ),
+    )
+    .argument("<service>")
+    .argument("<file>", "must not exist")
+    .action((name: string, file: string, options: ConnectOptions & ShardOptions) =>
+      exportTo(context, name, file, options),
     );
 }
 
@@ -199,6 +216,37 @@ function adviseOnGroup(context: CliContext, error: unknown): never {
     context.advice = GROUP_ADVICE;
   }
   throw error;
+}
+
+async function exportTo(
+  context: CliContext,
+  name: string,
+  file: string,
+  options: ConnectOptions & ShardOptions,
+): Promise<void> {
+  const path = resolve(context.terminal.cwd, file);
+  // SQLite would apply the journal of an earlier database to the new file.
+  const taken = ["", "-wal", "-journal"].find((suffix) => existsSync(path + suffix));
+  if (taken !== undefined) {
+    throw usageError(`${file}${taken} already exists`);
+  }
+  const partial = `${path}.${process.pid}.partial`;
+  const target = { name, groupId: options.group, shard: options.shard };
+  using stop = new StopSignal();
+  try {
+    await withCluster(context, options, true, (raft) =>
+      writeFile(partial, exportService(raft, target, stop.signal), { mode: 0o600, flush: true }),
+    );
+    await rename(partial, path);
+  } catch (error) {
+    await rm(partial, { force: true });
+    context.advice = "no file was written";
+    adviseOnGroup(
+      context,
+      error instanceof Error && "syscall" in error ? fileError(file, error) : error,
+    );
+  }
+  await print(context.terminal.stdout, `exported ${name} to ${file}\n`);
 }
 
 async function sql(

@@ -1,7 +1,7 @@
 import { addKvCommands, KvStateMachine } from "@dt/kv";
 import type { GroupOptions, RaftGroup, StateMachine, WitnessStore } from "@dt/raft";
 import type { FileLog } from "@dt/raft-log-file";
-import type { CommandTable } from "@dt/rpc";
+import type { AuthIdentity, ClientOptions, CommandTable } from "@dt/rpc";
 import type { AclGuard } from "../acl/acl-guard.ts";
 import { ServerError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
@@ -15,6 +15,11 @@ export interface GroupNode {
   readonly hasSpace: () => boolean;
   /** The witness records of the groups with two replicas. */
   readonly witnesses: WitnessStore;
+  /** How the node logs in to other members, and recognizes them. @internal */
+  readonly peerSecurity?: () => {
+    readonly clientOptions: Pick<ClientOptions, "tls" | "auth">;
+    readonly isMember: ((identity: AuthIdentity) => boolean) | undefined;
+  };
 }
 
 /** What a kind receives for one replica. */

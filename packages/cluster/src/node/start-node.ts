@@ -327,6 +327,7 @@ class NodeHost {
     const shared = {
       guard,
       hasSpace,
+      peerSecurity: () => security,
       witnesses: new ClusterWitnessStore(() => client.witnessRaft),
     };
     this.#hosted = new HostedGroups(raft, directory, this.#settings, groupsLogger, shared, kinds);

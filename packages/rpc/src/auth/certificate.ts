@@ -8,6 +8,7 @@ import type {
   ServerMechanism,
   ServerStep,
 } from "./mechanism.ts";
+import { withSource } from "./credential-sources.ts";
 
 /** The mechanism of RFC 4422, appendix A: TLS has already established the identity. */
 const MECHANISM = "EXTERNAL";
@@ -51,7 +52,10 @@ function stepOf(name: string | null): ServerStep {
 /** Credentials that use the certificate in the client's `tls` options as its identity. */
 export function certificateCredentials(): ClientCredentials {
   const exchange: ClientExchange = { first: () => NOTHING, step: () => NOTHING, finish() {} };
-  return { name: MECHANISM, isReplayable: false, start: () => exchange };
+  return withSource(
+    { kind: "certificate" },
+    { name: MECHANISM, isReplayable: false, start: () => exchange },
+  );
 }
 
 /** The common name without the escapes of `subject`. Null if the subject has none, or several. */

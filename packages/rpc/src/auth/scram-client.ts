@@ -21,6 +21,7 @@ import {
 } from "./scram-message.ts";
 import { isIterationCount } from "./scram-secret.ts";
 import { SCRAM_MECHANISM } from "./scram-server.ts";
+import { withSource } from "./credential-sources.ts";
 
 /** The client does not support channel binding. */
 const GS2_HEADER = "n,,";
@@ -48,11 +49,14 @@ export function scramCredentials(
   }
   const keys = new KeyCache(prepared);
   const random = options.random ?? (() => randomBytes(NONCE_BYTES).toString("base64"));
-  return {
-    name: SCRAM_MECHANISM,
-    isReplayable: false,
-    start: () => new ScramClientExchange(name, keys, random()),
-  };
+  return withSource(
+    { kind: "scram", user, password },
+    {
+      name: SCRAM_MECHANISM,
+      isReplayable: false,
+      start: () => new ScramClientExchange(name, keys, random()),
+    },
+  );
 }
 
 /** Caches the salted password for the next connection, because deriving it is deliberately slow. */

@@ -8,6 +8,7 @@ import type {
   ServerMechanism,
   ServerStep,
 } from "./mechanism.ts";
+import { withSource } from "./credential-sources.ts";
 
 const MECHANISM = "TOKEN";
 const DIGEST_PATTERN = /^[0-9a-f]{64}$/;
@@ -75,11 +76,11 @@ export function tokenCredentials(
     step: () => NOTHING,
     finish() {},
   };
-  return {
-    name: MECHANISM,
-    isReplayable: options.allowPlaintext !== true,
-    start: () => exchange,
-  };
+  const allowPlaintext = options.allowPlaintext === true;
+  return withSource(
+    { kind: "token", token, allowPlaintext },
+    { name: MECHANISM, isReplayable: !allowPlaintext, start: () => exchange },
+  );
 }
 
 function listOf(entries: Iterable<TokenEntry>): TokenEntry[] {

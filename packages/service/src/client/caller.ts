@@ -4,6 +4,7 @@ import { type Responses, RpcError } from "@dt/rpc";
 import {
   CALLER_MARK,
   type Description,
+  IS_WRITE,
   MAX_CALLER_LENGTH,
   type MethodDescription,
   shardOf,
@@ -54,7 +55,7 @@ export class Caller {
   readonly #service: string;
   readonly #transport: Transport;
   #description: Description;
-  #methods: ReadonlyMap<string, MethodDescription>;
+  #methods: Map<string, MethodDescription>;
 
   constructor(service: string, transport: Transport, description: Description) {
     this.#service = service;
@@ -67,14 +68,33 @@ export class Caller {
     return this.#description.groupId;
   }
 
-  async call(name: string, input: unknown, given: CallOptions | undefined): Promise<unknown> {
+  /** Without `mayWrite`, a read that has become a write fails with DT_SERVICE_UNSUPPORTED. */
+  async call(
+    name: string,
+    input: unknown,
+    given: CallOptions | undefined,
+    mayWrite: boolean = true,
+  ): Promise<unknown> {
     const options = given === undefined ? NO_OPTIONS : checker.resolve(given, NO_OPTIONS, RULES);
-    const method = this.#methods.get(name) ?? (await this.#find(name, options));
+    const known = this.#methods.get(name) ?? (await this.#find(name, options));
+    const method: MethodDescription = mayWrite ? known : { ...known, kind: "read" };
     try {
       const text = encodeInput(input, options);
       return await this.#transport.call(method, this.#shardOf(input, options), text, options);
-    } catch (error) {
-      throw this.#convert(error, method);
+    } catch (cause) {
+      const error = this.#convert(cause, method);
+      if (
+        method.kind === "read" &&
+        error instanceof MethodError &&
+        error.code === UNSUPPORTED &&
+        error.data === IS_WRITE
+      ) {
+        this.#methods.set(name, { ...method, kind: "write" });
+        if (mayWrite) {
+          return this.call(name, input, given);
+        }
+      }
+      throw error;
     }
   }
 
@@ -95,9 +115,10 @@ export class Caller {
     return latestResults(open, (error) => this.#convert(error, { name, kind: "read" }));
   }
 
-  /** Rejects with DT_SERVICE_UNSUPPORTED if the server lacks the method. */
+  /** Asks the server again about a write, which may have become a read. Rejects with DT_SERVICE_UNSUPPORTED if the server lacks the method. */
   async describe(name: string, options: CallOptions): Promise<MethodDescription> {
-    return this.#methods.get(name) ?? this.#find(name, options);
+    const known = this.#methods.get(name);
+    return known === undefined || known.kind === "write" ? this.#find(name, options) : known;
   }
 
   async #find(name: string, options: CallOptions): Promise<MethodDescription> {

@@ -19,7 +19,7 @@ import {
 } from "../definition/description.ts";
 import { type JsonCall, rpcDefinition } from "../definition/rpc-definition.ts";
 import { decodeValue } from "../definition/values.ts";
-import { checker, INPUT, MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
+import { BLOCKED, checker, INPUT, MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
 import type { CallOptions, ConnectOptions, WatchOptions } from "./options.ts";
 
 const RETRY_MS = 50;
@@ -151,12 +151,18 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
     { timeoutMs, signal, replica = false, stale = false },
   ) => {
     if (kind === "write") {
-      const options = { session: true, timeoutMs, signal, isEarlyRejection };
+      const options = { session: true, timeoutMs, signal, isEarlyRejection, slowCode: BLOCKED };
       return raft.call(command, groupId + shard, writeText, input, decodeValue, options);
     }
     const linearizable = replica ? ReadMode.replica : ReadMode.leader;
     const request = String.fromCodePoint(stale ? ReadMode.stale : linearizable) + input;
-    const options = { idempotent: true, anyMember: replica || stale, timeoutMs, signal };
+    const options = {
+      idempotent: true,
+      anyMember: replica || stale,
+      timeoutMs,
+      signal,
+      slowCode: BLOCKED,
+    };
     return raft.call(command, groupId + shard, writeText, request, decodeValue, options);
   };
   return {

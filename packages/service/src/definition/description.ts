@@ -26,6 +26,9 @@ export interface MethodDescription {
 /** The first byte of a read's request. The input follows it as JSON. A write's request has only the input. */
 export const ReadMode = { leader: 0, replica: 1, stale: 2 } as const;
 
+/** The `data` of the DT_SERVICE_UNSUPPORTED with which a write rejects the request of a read. */
+export const IS_WRITE = "write";
+
 /** A gateway starts an input with this character, the caller as JSON, and a newline. 0.3.0 rejects that as invalid JSON. */
 export const CALLER_MARK = "@";
 export const MAX_CALLER_LENGTH = 256;

@@ -54,7 +54,8 @@ export function fetchHandler<Client extends AsyncDisposable>(
     }
     const shard = shardOf(searchParams.get("shard"));
     const call = async (input: unknown): Promise<Response> => {
-      const result = await service.call(name, input, { caller, shard, signal: request.signal });
+      const { signal, method } = request;
+      const result = await service.call(name, input, { caller, shard, signal }, method === "POST");
       return Response.json(result ?? null, { headers: HEADERS });
     };
     if (request.method === "POST") {

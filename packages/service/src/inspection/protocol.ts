@@ -1,5 +1,5 @@
-/** The commands that a shard serves for administrators. Their responses are JSON. */
-export const InspectCommand = { status: 128, sql: 129 } as const;
+/** The commands that a shard serves for administrators, and `slowCall` for its members. `export` streams a file, and the others use JSON. */
+export const InspectCommand = { status: 128, sql: 129, export: 130, slowCall: 131 } as const;
 
 /** The result of a query. A blob is a string such as `x'00ff'`, and so is a number that JSON cannot represent. */
 export interface QueryResult {

@@ -24,6 +24,9 @@ function run(path: string, sql: string): string {
     const db = new DatabaseSync(path, { readOnly: true, timeout: 1000 });
     db.exec("PRAGMA temp_store = MEMORY; PRAGMA query_only = ON");
     db.setAuthorizer((action, first, second, database) => {
+      if (action === constants.SQLITE_PRAGMA && /^(?:integrity|quick)_check$/iu.test(first ?? "")) {
+        return constants.SQLITE_OK;
+      }
       denied ??= deniedReason(constants, "read", action, first, second, database);
       return denied === null ? constants.SQLITE_OK : constants.SQLITE_DENY;
     });

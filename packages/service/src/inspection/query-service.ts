@@ -4,20 +4,65 @@ import { RpcError } from "@dt/rpc";
 import { described, isUnknownMethod, writeText } from "../client/transports.ts";
 import { describeCommand } from "../definition/description.ts";
 import { decodeValue } from "../definition/values.ts";
-import { MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
+import { MethodError, SHARD, UNAVAILABLE, UNSUPPORTED } from "../errors.ts";
 import { checkFirstGroup } from "./first-group.ts";
 import { InspectCommand, type QueryResult } from "./protocol.ts";
 
-/** Runs a linearizable, read-only query on the leader of one shard. `groupId` is that of the first shard. */
+interface Target {
+  readonly name: string;
+  /** The group of the first shard. */
+  readonly groupId: number;
+  readonly shard?: number | undefined;
+}
+
+/** Runs a linearizable, read-only query on the leader of one shard. */
 export async function queryService(
   raft: RaftClient,
-  {
-    name,
-    groupId,
-    shard,
-  }: { readonly name: string; readonly groupId: number; readonly shard?: number | undefined },
+  target: Target,
   sql: string,
 ): Promise<QueryResult> {
+  const groupId = await groupOf(raft, target);
+  try {
+    // An idempotent call would be sent again before a slow query has ended.
+    return (await raft.call(
+      InspectCommand.sql,
+      groupId,
+      writeText,
+      sql,
+      decodeValue,
+    )) as QueryResult;
+  } catch (error) {
+    throw explained(error, "run queries");
+  }
+}
+
+/** Streams one shard as a SQLite file, which has every write that was acknowledged before the call. */
+export async function* exportService(
+  raft: RaftClient,
+  target: Target,
+  signal?: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const decode = (body: Buffer, start: number, end: number): Buffer =>
+    Buffer.from(body.subarray(start, end));
+  const method = { command: InspectCommand.export, encode: encodeNothing, decode };
+  const request = (last: Buffer | null): null => {
+    // Another copy has other pages, so the stream cannot resume.
+    if (last !== null) {
+      throw new MethodError(UNAVAILABLE, "the export was interrupted; run it again");
+    }
+    return null;
+  };
+  try {
+    yield* raft.stream(method, await groupOf(raft, target), request, {
+      reopenMs: raft.timeoutMs,
+      signal,
+    });
+  } catch (error) {
+    throw explained(error, "export a database");
+  }
+}
+
+async function groupOf(raft: RaftClient, { name, groupId, shard }: Target): Promise<number> {
   const { shards, groupId: firstId } = await described(
     name,
     raft.call(describeCommand(name), groupId, encodeNothing, null, decodeValue, {
@@ -28,20 +73,11 @@ export async function queryService(
   if (shard === undefined ? shards > 1 : shard >= shards) {
     throw new MethodError(SHARD, `choose one of the shards 0 to ${shards - 1} of ${name}`);
   }
-  try {
-    // An idempotent call would be sent again before a slow query has ended.
-    return (await raft.call(
-      InspectCommand.sql,
-      groupId + (shard ?? 0),
-      writeText,
-      sql,
-      decodeValue,
-    )) as QueryResult;
-  } catch (cause) {
-    throw cause instanceof RpcError && isUnknownMethod(cause)
-      ? new MethodError(UNSUPPORTED, "the node cannot run queries; upgrade dt on all nodes", {
-          cause,
-        })
-      : cause;
-  }
+  return groupId + (shard ?? 0);
+}
+
+function explained(cause: unknown, action: string): unknown {
+  return cause instanceof RpcError && isUnknownMethod(cause)
+    ? new MethodError(UNSUPPORTED, `the node cannot ${action}; upgrade dt on all nodes`, { cause })
+    : cause;
 }

@@ -1,10 +1,11 @@
 import { buffer } from "node:stream/consumers";
-import { deserialize, serialize } from "node:v8";
+import { serialize } from "node:v8";
 import type { Logger, SnapshotSource } from "@dt/raft";
 import { MethodError, VALUE } from "../errors.ts";
 import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
 import type { Progress } from "../replica/progress.ts";
 import { inspectState } from "./inspect-state.ts";
+import { restoreValue } from "./restore-value.ts";
 import { StateCheck } from "./state-check.ts";
 
 /** The number of values that are compared before and after a write that throws. */
@@ -61,7 +62,7 @@ export class MemoryBackend implements Backend {
     if (saved === null) {
       return false;
     }
-    this.state = deserialize(saved) as object;
+    this.state = restoreValue(saved) as object;
     try {
       work();
     } finally {
@@ -93,7 +94,7 @@ export class MemoryBackend implements Backend {
 
   endWrite(failed: string | null, checksum: number): number {
     if (failed !== null && this.#saved !== null) {
-      this.state = deserialize(this.#saved) as object;
+      this.state = restoreValue(this.#saved) as object;
     } else if (
       failed !== null &&
       this.#before !== null &&
@@ -152,7 +153,7 @@ export class MemoryBackend implements Backend {
 
   #decode(snapshot: Buffer): [progress: string, state: object] {
     try {
-      return deserialize(snapshot) as [string, object];
+      return restoreValue(snapshot) as [string, object];
     } catch (cause) {
       if (!(cause instanceof RangeError)) {
         throw cause;

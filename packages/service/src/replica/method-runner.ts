@@ -5,9 +5,14 @@ import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { encodeValue } from "../definition/values.ts";
 import { asRejection, isUnexpected, type MethodError, Rejection, UNAVAILABLE } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
+import { NO_KEY } from "../watchdog/protocol.ts";
+import type { Watchdog } from "../watchdog/watchdog.ts";
 import type { Backend, Migration, WriteStart } from "./backend.ts";
 import { migrationCapability } from "./capabilities.ts";
 import { encodeFailure } from "./entries.ts";
+
+/** Half of the default election timeout. */
+const SLOW_MS = 750;
 
 /** What a write or a migration did. */
 export interface Outcome {
@@ -22,6 +27,8 @@ export interface Outcome {
 export class MethodRunner {
   /** The last unexpected error of each method. */
   readonly lastErrors: Map<string, unknown> = new Map();
+  /** Null in a simulation, and for a replica that is opened offline. */
+  watchdog: Watchdog | null = null;
   readonly #service: ReplicatedService;
   readonly #backend: Backend;
   readonly #logger: Logger;
@@ -43,7 +50,22 @@ export class MethodRunner {
     method: (state: unknown) => unknown,
   ): Outcome {
     this.#backend.beginWrite(start, false);
-    return this.#run(name, checksum, method);
+    this.watchdog?.enter(name, NO_KEY);
+    try {
+      return this.#run(name, checksum, method);
+    } finally {
+      this.leave(name);
+    }
+  }
+
+  /** Like `Watchdog.leave`, and logs a slow run. */
+  leave(method: string): number {
+    const ms = this.watchdog?.leave() ?? 0;
+    if (ms >= SLOW_MS) {
+      const facts = { service: this.#service.name, method, ms };
+      this.#logger.warn(facts, "a method has blocked the node; all calls waited for it");
+    }
+    return ms;
   }
 
   /** Runs the migrations among these capabilities as one change. `check` may fail it afterwards. */
@@ -104,6 +126,7 @@ export class MethodRunner {
   }
 
   close(): void {
+    this.watchdog?.close();
     this.#errors.flush();
   }
 

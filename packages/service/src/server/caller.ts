@@ -19,7 +19,7 @@ export interface GatewayOptions {
 }
 
 /** The login of a request's connection as `kind:name`. */
-export function callerOf({ connection }: IncomingRequest): string {
+export function callerOf({ connection }: Pick<IncomingRequest, "connection">): string {
   const { kind, name } = connection.peer.identity;
   return `${kind}:${name}`;
 }

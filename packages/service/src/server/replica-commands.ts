@@ -7,9 +7,9 @@ import {
   type ServiceError,
   Status,
 } from "@dt/rpc";
-import { describe, describeCommand, ReadMode } from "../definition/description.ts";
+import { describe, describeCommand, IS_WRITE, ReadMode } from "../definition/description.ts";
 import type { ReplicatedService } from "../definition/service.ts";
-import { Rejection } from "../errors.ts";
+import { Rejection, UNSUPPORTED } from "../errors.ts";
 import { failureOf } from "../replica/entries.ts";
 import type { LiveReads } from "../shard/live-reads.ts";
 import type { Call } from "../shard/shard-context.ts";
@@ -39,14 +39,20 @@ export function addReplicaCommands(
     table.on(
       route.command,
       (request, body, start, end) => {
-        const from = isRead ? Math.min(start + 1, end) : start;
+        // The client may know the method from a version in which it had the other kind. No input starts with a mode.
+        const hasMode = start < end && (body[start] as number) <= ReadMode.stale;
+        if (hasMode && !isRead) {
+          // Outside a session, a retry would run the write again.
+          throw new Rejection(UNSUPPORTED, `${name} is now a write`, { data: `"${IS_WRITE}"` });
+        }
+        const from = hasMode ? start + 1 : start;
         const inputStart = gateways.inputStart(body, from, end);
         const caller = gateways.callerOf(request, body, from, inputStart);
         if (isRead && request.stream !== null) {
           new LiveStream(request, caller).start(live, route, body.subarray(inputStart, end));
           return undefined;
         }
-        const readMode = start < end ? (body[start] as number) : ReadMode.leader;
+        const readMode = hasMode ? (body[start] as number) : ReadMode.leader;
         const call = new RequestCall(request, caller);
         return shard.handle(route, isRead ? readMode : WRITE, body, inputStart, end, call);
       },

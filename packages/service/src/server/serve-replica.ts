@@ -19,6 +19,7 @@ import type { Logger, Member, RaftServerDeps } from "@dt/raft";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker, optionsError } from "../errors.ts";
 import { loadSqlite } from "../sqlite/connection.ts";
+import { startWatchdog, type WatchdogOptions } from "../watchdog/watchdog.ts";
 import type { GatewayOptions } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 import { type ReadyOptions, whenReady } from "./readiness.ts";
@@ -53,6 +54,7 @@ const OWN = [
   "interceptors",
   "meter",
   "gateways",
+  "maxBlockMs",
   "denyKeyValue",
 ];
 
@@ -61,7 +63,8 @@ export interface ReplicaOptions
   extends
     Pick<NodeOptions, (typeof PASSED)[number]>,
     Pick<RaftServerDeps, "interceptors" | "meter">,
-    GatewayOptions {
+    GatewayOptions,
+    WatchdogOptions {
   /**
    * The initial members, equal on all of them. In `"a:7301,b:7301,c:7301"`, they have the ids 1, 2 and 3. A node that joins
    * later passes `[]` and `listen`, and waits for `ClusterAdmin.addNode`.
@@ -110,6 +113,7 @@ export async function serveReplica(
     replicas,
     gateways = options.security?.serverOptions.auth ? [] : ["anonymous:"],
     denyKeyValue = false,
+    maxBlockMs,
     ...rest
   } = options;
   const members = membersOf(options.members);
@@ -139,6 +143,7 @@ export async function serveReplica(
   if (service.state === "sqlite") {
     loadSqlite();
   }
+  await startWatchdog(logger);
   const node = await startNode(
     {
       ...rest,
@@ -149,7 +154,10 @@ export async function serveReplica(
       advertise,
       logger,
       security: options.security && trustingMembers(options.security),
-      kinds: { ...options.kinds, [name]: serviceKind(service, logger, { gateways }) as never },
+      kinds: {
+        ...options.kinds,
+        [name]: serviceKind(service, logger, { gateways, maxBlockMs }) as never,
+      },
       setup: denyKeyValue ? denyKeyValueCommands : undefined,
     },
     { raft: { ...(interceptors && { interceptors }), ...(meter && { meter }) } },

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { GroupKind } from "@dt/cluster";
+import { is } from "@dt/codec/internal";
 import type { Logger, RaftGroup } from "@dt/raft";
 import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
@@ -9,6 +10,7 @@ import { ShardContext } from "../shard/shard-context.ts";
 import { Shard } from "../shard/shard.ts";
 import { compareMembers } from "../shard/compare-members.ts";
 import { Timers } from "../shard/timers.ts";
+import { Watchdog, type WatchdogOptions } from "../watchdog/watchdog.ts";
 import { type GatewayOptions, Gateways } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 import { addInspectCommands } from "./inspect-commands.ts";
@@ -28,9 +30,18 @@ const INPUTS_NOTICE =
 export function serviceKind(
   service: ReplicatedService,
   logger: Logger = DEFAULT_LOGGER,
-  options: GatewayOptions = {},
+  options: GatewayOptions & WatchdogOptions = {},
 ): GroupKind<Buffer> {
   const gateways = new Gateways(options.gateways ?? []);
+  checker.check(options, { maxBlockMs: is.optional(is.integer(1000)) });
+  let { maxBlockMs = Infinity } = options;
+  if (maxBlockMs < Infinity && process.pid === 1) {
+    maxBlockMs = Infinity;
+    logger.error(
+      { service: service.name },
+      "maxBlockMs cannot end process 1; start the container with an init process",
+    );
+  }
   const isSqlite = service.state === "sqlite";
   const otherVersions = new Set<string>();
   let needsNotice = isSqlite && service.database === undefined;
@@ -50,6 +61,7 @@ export function serviceKind(
     return {
       stateMachine: replica.stateMachine,
       commands(table, group) {
+        replica.runner.watchdog = new Watchdog(service.name, group, node, maxBlockMs, logger);
         const context = new ShardContext(replica, group, logger, () => randomUUID());
         const served = new Shard(shard, context, isSqlite ? node.hasSpace : () => true);
         const live = new LiveReads(context, served);

@@ -13,6 +13,8 @@ const MAX_RESULT_BYTES = 512 << 10;
 /** After an evaluation, the next ones wait as long as it took, within these bounds. That leaves time for writes. */
 const MIN_REST_MS = 10;
 const MAX_REST_MS = 1000;
+/** A long round runs in slices of this time, and pauses after each for as long as it took. */
+const SLICE_MS = 10;
 
 /** Receives the results of a live read. Neither method may throw or wait. */
 export interface Subscriber {
@@ -43,6 +45,11 @@ export class LiveReads {
   readonly #shard: Shard;
   readonly #queries = new Map<string, Query>();
   readonly #outdated = new Set<Query>();
+  /** The confirmed reads that wait for a slice, oldest first. */
+  readonly #ready = new Map<() => void, Query>();
+  #isSlicing = false;
+  /** The sum of all pauses after slices. */
+  #pausedMs = 0;
   #count = 0;
   #isLeading = false;
   #hasChanged = false;
@@ -134,9 +141,35 @@ export class LiveReads {
     }
   };
 
+  #pace(query: Query, read: () => void): void {
+    this.#ready.set(read, query);
+    if (!this.#isSlicing) {
+      this.#isSlicing = true;
+      this.#context.group.clock.defer(this.#runSlice);
+    }
+  }
+
+  readonly #runSlice = (): void => {
+    const startMs = this.#context.nowMs();
+    for (const [read, { subscribers }] of this.#ready) {
+      this.#ready.delete(read);
+      if (subscribers.size > 0) {
+        read();
+      }
+      const ms = this.#context.nowMs() - startMs;
+      if (ms >= SLICE_MS) {
+        this.#pausedMs += ms;
+        this.#context.after(ms, this.#runSlice);
+        return;
+      }
+    }
+    this.#isSlicing = false;
+  };
+
   /** Never rejects. */
   async #update(query: Query): Promise<void> {
     const startMs = this.#context.nowMs();
+    const pausedMs = this.#pausedMs;
     const subscribers = [...query.subscribers];
     query.isRunning = true;
     if (query.usesCaller || !(await this.#evaluate(query, subscribers, true))) {
@@ -145,7 +178,9 @@ export class LiveReads {
     }
     query.isRunning = false;
     const nowMs = this.#context.nowMs();
-    const restMs = Math.min(Math.max(nowMs - startMs, MIN_REST_MS), MAX_REST_MS);
+    // A slice and its pause need no further rest.
+    const tookMs = nowMs - startMs - 2 * (this.#pausedMs - pausedMs);
+    const restMs = Math.min(Math.max(tookMs, MIN_REST_MS), MAX_REST_MS);
     this.#restUntilMs = Math.max(this.#restUntilMs, nowMs + restMs);
     if (this.#outdated.has(query)) {
       this.#schedule();
@@ -166,7 +201,10 @@ export class LiveReads {
       },
     };
     const outcome = await this.#shard
-      .invoke(query.route, ReadMode.leader, query.input, caller, context)
+      .invoke(query.route, ReadMode.leader, query.input, caller, {
+        context,
+        pace: (read) => this.#pace(query, read),
+      })
       .then(toResult)
       .catch((error: unknown) => ({ error }));
     if (mayMixCallers && query.usesCaller) {

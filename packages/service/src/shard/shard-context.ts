@@ -5,11 +5,18 @@ import { ServiceError } from "@dt/rpc";
 import type { ReadContext } from "../definition/service.ts";
 import type { Replica } from "../replica/replica.ts";
 
+/** What the evaluation of a live read adds to a call. */
+export interface LiveCall {
+  /** Replaces the last argument of the read. */
+  readonly context: ReadContext;
+  /** Runs the confirmed read when live reads have time, or drops it if it has no subscribers left. */
+  pace(read: () => void): void;
+}
+
 /** A call that has reached a replica. Exactly one of `succeed` and `fail` is called, once. */
 export interface Call {
   readonly caller: string;
-  /** Replaces the last argument of a read. */
-  readonly context?: ReadContext | undefined;
+  readonly live?: LiveCall | undefined;
   /** The server has already responded, so the call's session would no longer cover an entry. */
   readonly isOver: boolean;
   /** Receives the JSON of a read, or the result of an entry, which may be a failure. */

@@ -11,7 +11,8 @@ import { Fit, isMethod, isMigration, type Version, versionsOf } from "../replica
 import type { Write } from "../replica/input-log.ts";
 import { EffectWriter } from "./effect-writer.ts";
 import { InputWriter } from "./input-writer.ts";
-import type { Call, ShardContext } from "./shard-context.ts";
+import type { Call, LiveCall, ShardContext } from "./shard-context.ts";
+import { keyOf, SlowCalls } from "./slow-calls.ts";
 import { Upgrader } from "./upgrader.ts";
 
 /** A method as clients call it. */
@@ -29,6 +30,7 @@ type Read = (state: unknown, input: unknown, context: ReadContext) => unknown;
 /** Serves the calls that reach one replica of a shard. */
 export class Shard {
   readonly routes: ReadonlyMap<string, Route>;
+  readonly slowCalls: SlowCalls;
   readonly #number: number;
   readonly #context: ShardContext;
   readonly #hasSpace: () => boolean;
@@ -44,6 +46,7 @@ export class Shard {
     this.#number = number;
     this.#context = context;
     this.#hasSpace = hasSpace;
+    this.slowCalls = new SlowCalls(context);
     this.#inputs = new InputWriter(context);
     this.#effects = effects && new EffectWriter(context, effects, () => this.#mayRun(WRITE));
     this.#upgrader = new Upgrader(context, (upgrade) =>
@@ -112,10 +115,10 @@ export class Shard {
     mode: number,
     input: Buffer,
     caller: string,
-    context?: ReadContext,
+    live?: LiveCall,
   ): Promise<string | Buffer> {
     return new Promise((succeed, fail) => {
-      const call = { caller, context, isOver: false, succeed, fail };
+      const call = { caller, live, isOver: false, succeed, fail };
       this.handle(route, mode, input, 0, input.length, call)?.catch(fail);
     });
   }
@@ -177,15 +180,23 @@ export class Shard {
     call: Call,
   ): Promise<void> | undefined {
     const input = readInput(version.method.schema, body, start, end);
-    if (!isPromise(input)) {
+    const key = keyOf(route.command, body, start, end, call);
+    if (!isPromise(input) && !this.slowCalls.has(key)) {
       this.#checkShard(input, mode, body, start, end);
-      this.#run(route, version, mode, input, end - start, call);
+      this.#run(route, version, mode, input, end - start, key, call);
       return undefined;
     }
     const copy = Buffer.from(body.subarray(start, end));
-    return Promise.resolve(input).then((validated) => {
+    return Promise.resolve(input).then(async (validated) => {
       this.#checkShard(validated, mode, copy, 0, copy.length);
-      this.#run(route, version, mode, validated, copy.length, call);
+      const error = this.slowCalls.has(key)
+        ? await this.slowCalls.admit(key, version.name, mode === WRITE, call)
+        : null;
+      if (error === null) {
+        this.#run(route, version, mode, validated, copy.length, key, call);
+      } else {
+        call.fail(error);
+      }
     });
   }
 
@@ -209,13 +220,15 @@ export class Shard {
     mode: number,
     input: unknown,
     bytes: number,
+    key: number,
     call: Call,
   ): void {
     const { replica, group } = this.#context;
     if (mode === ReadMode.stale) {
-      this.#read(version, mode, input, call);
+      this.#read(version, mode, input, key, call);
     } else if (mode !== WRITE) {
-      const ready = (): void => this.#read(version, mode, input, call);
+      const read = (): void => this.#read(version, mode, input, key, call);
+      const ready = call.live === undefined ? read : (): void => call.live?.pace(read);
       group.read({ ready, fail: (error) => call.fail(error) }, mode === ReadMode.replica);
     } else if (!this.#hasSpace() && group.isLeader) {
       call.fail(new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
@@ -226,7 +239,16 @@ export class Shard {
       const { caller } = call;
       this.#effects.write(
         version.name,
-        (state, now) => write(state, input, { caller, now }),
+        (state, now) => {
+          const { watchdog } = replica.runner;
+          watchdog?.enter(version.name, key);
+          try {
+            return write(state, input, { caller, now });
+          } finally {
+            // The effect writer logs a slow write.
+            this.slowCalls.onReturned(key, watchdog?.leave() ?? 0);
+          }
+        },
         bytes,
         call,
       );
@@ -235,7 +257,7 @@ export class Shard {
     }
   }
 
-  #read({ name, method }: Version, mode: number, input: unknown, call: Call): void {
+  #read({ name, method }: Version, mode: number, input: unknown, key: number, call: Call): void {
     const { replica, group } = this.#context;
     const mayLackWrite = replica.progress.suspectIndex > 0 && !group.isLeader;
     // A migration may have been applied while the read waited.
@@ -244,15 +266,24 @@ export class Shard {
       return;
     }
     const run = method.run as Read;
-    let result: string;
+    let ms: number;
+    let result: string | ServiceError;
+    replica.runner.watchdog?.enter(name, key);
     try {
       result = replica.backend.read((state) =>
-        encodeValue(run(state, input, call.context ?? { caller: call.caller }), "the result"),
+        encodeValue(run(state, input, call.live?.context ?? { caller: call.caller }), "the result"),
       );
     } catch (error) {
-      call.fail(replica.runner.reject(error, name));
-      return;
+      result = replica.runner.reject(error, name);
+    } finally {
+      ms = replica.runner.leave(name);
     }
-    call.succeed(result);
+    this.slowCalls.onReturned(key, ms);
+    result = (call.live && this.slowCalls.liveError(name, ms)) ?? result;
+    if (typeof result === "string") {
+      call.succeed(result);
+    } else {
+      call.fail(result);
+    }
   }
 }

@@ -44,6 +44,8 @@ export interface CallOptions {
    * with DT_RAFT_OUTCOME_UNKNOWN instead.
    */
   readonly isEarlyRejection?: ((error: RpcError) => boolean) | undefined;
+  /** A node that asks for a retry with this code knows that the call is slow. It then gets the rest of the timeout. @internal */
+  readonly slowCode?: string | undefined;
   /** Called with the responding node just before the call resolves. If it throws, the call rejects with that error. */
   readonly onResponse?: ((responder: Responder) => void) | undefined;
   /** The earlier name of `onResponse`. Ignored if both are set. */

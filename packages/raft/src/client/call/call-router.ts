@@ -174,7 +174,7 @@ export class CallRouter implements CallOwner {
       route.leader = null;
     }
     this.#avoid(call, link);
-    if (isHanging) {
+    if (isHanging || (error.remoteCode !== null && error.remoteCode === call.options?.slowCode)) {
       call.lateLink = link;
     }
     const isOver = isHanging && call.deadlineMs - performance.now() < 1;

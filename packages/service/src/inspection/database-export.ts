@@ -1,0 +1,57 @@
+import { createReadStream, rmSync } from "node:fs";
+import { rm, stat, statfs } from "node:fs/promises";
+import { LIMIT, Rejection } from "../errors.ts";
+import { loadSqlite } from "../sqlite/connection.ts";
+import { quote } from "../sqlite/tables.ts";
+
+const SUFFIXES = ["", "-wal", "-shm", "-journal"];
+const OWN_TABLES = "SELECT name FROM sqlite_schema WHERE type = 'table' AND name GLOB '_dt_*'";
+
+/** Streams copies of a replica's database without dt's tables, one at a time. Writes continue meanwhile. */
+export class DatabaseExport {
+  readonly #path: string;
+  readonly #copy: string;
+  #isRunning = false;
+
+  /** Deletes the copy that a crash has left. */
+  constructor(path: string) {
+    this.#path = path;
+    this.#copy = `${path}.export`;
+    SUFFIXES.forEach((suffix) => rmSync(this.#copy + suffix, { force: true }));
+  }
+
+  /** Throws DT_SERVICE_LIMIT. */
+  async *chunks(): AsyncGenerator<Buffer> {
+    const [{ size }, { bavail, bsize }] = await Promise.all([stat(this.#path), statfs(this.#path)]);
+    if (this.#isRunning) {
+      throw new Rejection(LIMIT, "a shard runs one export at a time");
+    }
+    if (bavail * bsize < 2 * size) {
+      throw new Rejection(
+        LIMIT,
+        `the export needs ${2 * size} bytes of free disk space on the leader`,
+      );
+    }
+    this.#isRunning = true;
+    try {
+      await this.#makeCopy();
+      yield* createReadStream(this.#copy, { highWaterMark: 128 << 10 }) as AsyncIterable<Buffer>;
+    } finally {
+      const removals = SUFFIXES.map((suffix) => rm(this.#copy + suffix, { force: true }));
+      await Promise.all(removals).finally(() => (this.#isRunning = false));
+    }
+  }
+
+  async #makeCopy(): Promise<void> {
+    const { DatabaseSync, backup } = loadSqlite();
+    using view = new DatabaseSync(this.#path, { readOnly: true });
+    // Without a transaction, each write would restart the copy.
+    view.exec("BEGIN; SELECT count(*) FROM sqlite_schema");
+    await backup(view, this.#copy, { rate: 1000 });
+    using copy = new DatabaseSync(this.#copy);
+    copy.exec("PRAGMA synchronous = OFF; PRAGMA journal_mode = DELETE; PRAGMA secure_delete = ON");
+    for (const { name } of copy.prepare(OWN_TABLES).all()) {
+      copy.exec(`DROP TABLE ${quote(String(name))}`);
+    }
+  }
+}

@@ -1,0 +1,22 @@
+import { DefaultDeserializer } from "node:v8";
+
+/** The types of Node omit this documented method. */
+const Base = DefaultDeserializer as new (
+  bytes: Buffer,
+) => DefaultDeserializer & { _readHostObject(): ArrayBufferView };
+
+class CopyingDeserializer extends Base {
+  override _readHostObject(): ArrayBufferView {
+    const view = super._readHostObject();
+    const own = view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength);
+    const View = view.constructor as new (buffer: ArrayBufferLike) => ArrayBufferView;
+    return Buffer.isBuffer(view) ? Buffer.from(own) : new View(own);
+  }
+}
+
+/** Like `v8.deserialize`, but each typed array owns its buffer instead of being a view of `bytes`. */
+export function restoreValue(bytes: Buffer): unknown {
+  const deserializer = new CopyingDeserializer(bytes);
+  deserializer.readHeader();
+  return deserializer.readValue();
+}

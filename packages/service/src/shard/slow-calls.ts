@@ -1,0 +1,117 @@
+// Hot path: per call. Bench: apps/bench service.
+import { crc32 } from "@dt/codec";
+import { ServiceError, Status } from "@dt/rpc";
+import { BLOCKED, LIMIT, Rejection } from "../errors.ts";
+import { REPORT_MS, type SlowCall } from "../watchdog/protocol.ts";
+import type { Call, ShardContext } from "./shard-context.ts";
+
+const REMEMBERED_MS = 60_000;
+/** If the reports of a running call end, its node has failed. The call then waits for this time, plus as long as it had run. */
+const SILENCE_MS = 2000;
+/** A client retries immediately, so the response to a call that must wait is delayed. */
+const RETRY_MS = 200;
+/** The client of a live read has left a node that is silent for this long. */
+const MAX_LIVE_MS = 3000;
+/** The leader runs a write, then applies it, and then the followers do. */
+const RUNS = 4;
+
+type KnownCall = SlowCall & { readonly cancel: () => void };
+
+/** Identifies a call and its retries on every member. Never `NO_KEY`. The callers of a live read share its key. */
+export function keyOf(
+  command: number,
+  body: Buffer,
+  start: number,
+  end: number,
+  call: Call,
+): number {
+  const caller = call.live === undefined ? call.caller : "";
+  let key = crc32(body, start, end, command) | 0;
+  for (let at = 0; at < caller.length; at++) {
+    key = Math.imul(key ^ (caller.codePointAt(at) as number), 0x0100_0193);
+  }
+  return key || 1;
+}
+
+/** Remembers the calls that have blocked a member of the shard, so that their retries do not block the other members too. */
+export class SlowCalls {
+  readonly #context: ShardContext;
+  readonly #calls = new Map<number, KnownCall>();
+
+  constructor(context: ShardContext) {
+    this.#context = context;
+  }
+
+  has(key: number): boolean {
+    return this.#calls.size > 0 && this.#calls.has(key);
+  }
+
+  note(call: SlowCall): void {
+    const { key, ms, state } = call;
+    const keptMs = Math.min(state === "running" ? SILENCE_MS + ms : Infinity, REMEMBERED_MS);
+    this.#calls.get(key)?.cancel();
+    const cancel = this.#context.after(keptMs, () => this.#calls.delete(key));
+    this.#calls.set(key, { ...call, cancel });
+  }
+
+  /** A call has run on this node. */
+  onReturned(key: number, ms: number): void {
+    if (ms >= REPORT_MS) {
+      this.note({ key, ms, state: "returned" });
+    }
+  }
+
+  /** The error for a live read that has run for `ms`, or null if the leader can afford that. */
+  liveError(name: string, ms: number): Rejection | null {
+    const { options, configuration } = this.#context.group;
+    const safeMs =
+      configuration.voters.length > 1
+        ? options.electionTimeoutMinMs - options.heartbeatMs
+        : Infinity;
+    return ms < Math.max(REPORT_MS, Math.min(safeMs, MAX_LIVE_MS))
+      ? null
+      : new Rejection(
+          LIMIT,
+          `${name} has blocked the leader for ${ms} ms, which is too slow for a live read`,
+        );
+  }
+
+  /** For a key that `has` knows: resolves with the call's error, or with null when it may run. */
+  async admit(
+    key: number,
+    name: string,
+    isWrite: boolean,
+    call: Call,
+  ): Promise<ServiceError | null> {
+    const { group } = this.#context;
+    const { ms, state, cancel } = this.#calls.get(key) as KnownCall;
+    const liveError = call.live && this.liveError(name, ms);
+    if (liveError) {
+      return liveError;
+    }
+    if (state === "killed") {
+      const message = `${name} has exceeded maxBlockMs with this input, and is rejected for a minute`;
+      // With this status, a client of any version draws no conclusion about its earlier attempts.
+      return new ServiceError(isWrite ? Status.flowControl : Status.invalid, BLOCKED, message);
+    }
+    if (state === "running") {
+      await new Promise<void>(
+        (resolve) => void group.clock.setTimer(group.clock.nowMs() + RETRY_MS, resolve),
+      );
+      return new ServiceError(
+        Status.notReady,
+        BLOCKED,
+        `${name} has been blocking another node with this input for ${ms} ms`,
+      );
+    }
+    if (group.isLeader) {
+      // The run notes the call again if it is still slow.
+      cancel();
+      this.#calls.delete(key);
+      if (ms > group.options.electionTimeoutMinMs / 2) {
+        await group.postponeElections(RUNS * ms);
+      }
+    }
+    return null;
+  }
+}
