@@ -10,6 +10,17 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "internals",
     reason: "it allows no further command",
   },
+  ...Object.entries({
+    audit: ["lists every command"],
+    "one-follower": ["the tests above run every command"],
+    reference: ["lists every command"],
+  }).map(([name, tests]) => ({
+    releases: ["cddabb38"],
+    file: `apps/cli/test/${name}.test.ts`,
+    tests,
+    kind: "internals" as const,
+    reason: "it allows no further command",
+  })),
   ...["golden", "sqlite"].map((name) => ({
     releases: ["b04252e8"],
     file: `packages/service/test/${name}.test.ts`,
