@@ -251,7 +251,7 @@ describe.each([
   });
 
   test.each(["plain", "scram-sha-256"] as const)(
-    "a right password is never called wrong while another client retries an old one with %s",
+    "a right password is accepted at its first attempt while another client retries an old one with %s",
     async (mechanism) => {
       const logIn = async (password: string): Promise<string> => {
         const admin = clientOf("bob", password, mechanism, 0).admin();
@@ -259,15 +259,19 @@ describe.each([
         await admin.disconnect();
         return outcome;
       };
-      await until("the limit", async () => {
-        const outcomes = await Promise.all(Array.from({ length: 12 }, () => logIn("old")));
-        return outcomes.includes("disconnected");
-      });
-      await until("the login", async () => {
-        const outcome = await logIn("bob");
-        expect(outcome).not.toBe("rejected");
-        return outcome === "accepted";
-      });
+      const neighbor = { failures: 0, isStopped: false };
+      const retrying = (async () => {
+        for (; !neighbor.isStopped; neighbor.failures++) {
+          expect(await logIn("old")).toBe("rejected");
+        }
+      })();
+      // The second case starts at the limit.
+      const limit = mechanism === "plain" ? 12 : 2;
+      await until("the limit", () => neighbor.failures >= limit);
+      const outcome = await logIn("bob");
+      neighbor.isStopped = true;
+      await retrying;
+      expect(outcome).toBe("accepted");
     },
   );
 

@@ -53,7 +53,7 @@ export class ClientAccess implements KafkaAccess {
     return this.logins.withoutLogin(socket);
   }
 
-  /** A throttled login throws, which closes the connection. Kafka clients retry that, but give up after a rejection. */
+  /** A throttled login waits, and then throws, which closes the connection. Most Kafka clients retry that, but none retries a rejection. */
   mechanisms(socket: Socket): readonly ServerMechanism[] {
     const scram = this.logins.scram();
     return scram === null
@@ -113,7 +113,9 @@ function plainMechanism(logins: ClientLogins): ServerMechanism {
             reason: "malformed message, or an attempt to act as another user",
           };
         }
-        const identity = await logins.byPassword(socket, user, password);
+        const identity = await logins.delayed(socket, user, () =>
+          logins.byPassword(socket, user, password),
+        );
         return identity === null
           ? {
               kind: "reject",

@@ -1,5 +1,6 @@
 import { createHmac, randomBytes } from "node:crypto";
 import { isIP, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket } from "node:tls";
 import {
   LoginLimit,
@@ -15,6 +16,8 @@ const MAX_WAITING = 1000;
 /** Size of the cache of verified credentials. Hashing on every request would be too slow. */
 const MAX_PROVED = 1000;
 const MAX_ADDRESSES = 4096;
+/** Below the ten seconds after which Kafka clients give up a login. */
+const MAX_DELAY_MS = 8000;
 
 const SCRAM = "SCRAM-SHA-256";
 
@@ -42,6 +45,9 @@ export class ClientLogins {
   /** Verified identities, by a digest of their credentials. */
   #proved = new Map<string, AuthIdentity>();
   #waiting = 0;
+  /** The last delayed login of each address and user. */
+  readonly #delayed = new Map<string, Promise<unknown>>();
+  #delayedCount = 0;
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(security: () => NodeSecurity) {
@@ -119,6 +125,42 @@ export class ClientLogins {
     });
   }
 
+  /**
+   * Repeats a throttled login when the limit allows, for some seconds. Logins wait in order, so a client with an old password cannot take
+   * every turn.
+   */
+  delayed<T>(socket: Socket, user: string, logIn: () => T | Promise<T>): Promise<T> {
+    const key = `${socket.remoteAddress} ${user}`;
+    const endMs = performance.now() + MAX_DELAY_MS;
+    const attempt = async (wait: (ms: number) => Promise<T>): Promise<T> => {
+      try {
+        return await logIn();
+      } catch (error) {
+        const mayWait = !socket.destroyed && this.#delayedCount < MAX_WAITING;
+        if (
+          mayWait &&
+          error instanceof LoginRejection &&
+          performance.now() + error.waitMs < endMs
+        ) {
+          return wait(error.waitMs);
+        }
+        throw error;
+      }
+    };
+    const retry = (ms: number): Promise<T> => sleep(ms, retry, { ref: false }).then(attempt);
+    return attempt(() => {
+      const result = Promise.allSettled([this.#delayed.get(key)]).then(() => attempt(retry));
+      this.#delayed.set(key, result);
+      this.#delayedCount++;
+      return result.finally(() => {
+        this.#delayedCount--;
+        if (this.#delayed.get(key) === result) {
+          this.#delayed.delete(key);
+        }
+      });
+    });
+  }
+
   #checkFailures(address: string, user: string): void {
     const waitMs = this.#limit.waitMs(address, user, performance.now());
     if (waitMs > 0) {
@@ -137,19 +179,22 @@ export class ClientLogins {
         };
   }
 
-  #limited(exchange: ServerExchange, { remoteAddress = "" }: Socket): ServerExchange {
+  #limited(exchange: ServerExchange, socket: Socket): ServerExchange {
+    const { remoteAddress = "" } = socket;
     return {
       step: async (data) => {
         const step = await exchange.step(data);
         const { user } = exchange;
-        if (typeof user !== "string") {
+        if (typeof user !== "string" || step.kind === "challenge") {
           return step;
         }
-        this.#checkFailures(remoteAddress, user);
-        if (step.kind === "reject") {
-          this.#limit.failed(remoteAddress, user, performance.now());
-        }
-        return step;
+        return this.delayed(socket, user, () => {
+          this.#checkFailures(remoteAddress, user);
+          if (step.kind === "reject") {
+            this.#limit.failed(remoteAddress, user, performance.now());
+          }
+          return step;
+        });
       },
     };
   }
