@@ -75,3 +75,17 @@ function format(value: number | null, units: Readonly<Record<string, number>>): 
   const [unit, size] = Object.entries(units).findLast(([, each]) => value % each === 0) ?? ["", 1];
   return `${value / size}${unit}`;
 }
+
+/** Date.parse is too lenient: it reads latest-10 as a day in 2001. */
+const ISO_TIME =
+  /^(\d{4}-\d\d(?:-\d\d)?)(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?)?$/u;
+
+/** Returns null unless the text is a time in ISO 8601 format. */
+export function timestampOf(text: string): number | null {
+  const [, day = ""] = ISO_TIME.exec(text) ?? [];
+  const dayMs = Date.parse(day);
+  // Date.parse would turn 31 February into a day in March.
+  const isDay = dayMs >= 0 && new Date(dayMs).toISOString().startsWith(day);
+  const timestampMs = isDay ? Date.parse(text) : -1;
+  return timestampMs >= 0 ? timestampMs : null;
+}

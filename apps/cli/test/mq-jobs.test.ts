@@ -79,6 +79,20 @@ it("aborts a running job, shows it afterwards, and stores a schedule with an int
   expect((await dt(["schedule", "list", "renders"])).stdout).toContain("@every 3600s");
 });
 
+it("passes the options of a job from job add and schedule set", async () => {
+  await dt(["topic", "create", "limited"]);
+  const flags = ["--tries", "2", "--retry", "1s", "--max-retry", "2s", "--job-timeout", "3s"];
+  const runAt = new Date(Date.now() + 3_600_000);
+  const job = (...rest: string[]) => dt(["job", ...rest, "--queue", "q"]);
+  await job("add", "limited", "", "--run-at", runAt.toISOString(), ...flags);
+  await dt(["schedule", "set", "limited", "s", "", "--cron", "@yearly", ...flags]);
+  const header = JSON.stringify('{"maxTries":2,"retryMs":1000,"maxRetryMs":2000,"timeoutMs":3000}');
+  const { stdout } = await job("list", "limited", "--state", "delayed", "-o", "json");
+  expect(stdout).toContain(header);
+  expect(stdout).toContain(String(runAt.getTime()));
+  expect((await dt(["schedule", "list", "limited", "-o", "json"])).stdout).toContain(header);
+});
+
 it("sets, lists, pauses and removes a schedule", async () => {
   await dt(["topic", "create", "ticks"]);
   const schedule = (...argv: string[]) => dt(["schedule", ...argv]);

@@ -8,3 +8,5 @@ export { DeadJobIndex } from "./client/queue/dead-job-index.ts";
 export { ANY_JOB_STATES } from "./client/queue/job-info.ts";
 export { findHistories } from "./client/consumer/find-offset.ts";
 export { endOfHistory, historyTermOf } from "./history.ts";
+export { PRIORITIES, UNIQUE_POLICIES } from "./batch/job-headers.ts";
+export type { ScheduledJobOptions } from "./client/queue/job-options.ts";

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from "vitest";
 import { startBroker } from "../src/broker/index.ts";
@@ -11,6 +12,7 @@ import {
   connect,
   UnrecoverableError,
   type AnyJobState,
+  type Job,
   type JobPage,
   type JobState,
   type TypedJobInfo,
@@ -46,6 +48,8 @@ async function start(dataDir: string = mkdtempSync(join(tmpdir(), "dt-jobs-"))) 
     expect.poll(async () => (await queue.getAny(id))?.state, SLOW).toBe(state);
   return { broker, mq, topic, queue, errors, work, untilState };
 }
+
+const DEBOUNCED = { id: "a", unique: "debounce" } as const;
 
 function named(id: string) {
   return { id, unique: "ignore" } as const;
@@ -266,6 +270,71 @@ it("retries only the latest version of a dead debounced job", async () => {
   expect(await queue.remove(dead!)).toBe(true);
 });
 
+it("replaces a debounced job whose worker has died with the later version", async () => {
+  const { queue, take, finish } = await startQueue();
+  await queue.send("old", DEBOUNCED);
+  await take();
+  await queue.send("new", DEBOUNCED);
+  pass(LEASE_MS);
+  expect([await finish(), await finish()]).toEqual([[1], []]);
+});
+
+it("orders a dead debounced job that is sent back before the later versions", async () => {
+  const { mq, queue, take, settle, finish, moveLeader } = await startQueue(3);
+  const sendBack = (letter: string) => {
+    const headers = { "dt-unique": "debounce", "message-id": "a", "dead-letter-id": letter };
+    return mq.topic("orders").send("dead", { headers });
+  };
+  await queue.send("later", DEBOUNCED);
+  await sendBack("overtaken");
+  expect([await finish(), await finish()]).toEqual([[0], []]);
+  await sendBack("replaced");
+  await queue.send("later", DEBOUNCED);
+  expect([await finish(), await finish()]).toEqual([[3], []]);
+  await sendBack("running");
+  const running = await take();
+  await moveLeader();
+  await queue.send("later", DEBOUNCED);
+  expect(await take()).toEqual([]);
+  await settle(running, { pauseMs: 0 });
+  expect([await finish(), await finish()]).toEqual([[5], []]);
+});
+
+it("finds and removes a job by its id while it is being replaced", async () => {
+  const { queue } = await start();
+  const send = () => queue.send("", { ...DEBOUNCED, delayMs: HOUR_MS });
+  for (let edit = 0; edit < 60; edit++) {
+    await send();
+    const sending = { isDone: false };
+    const sent = send().finally(() => (sending.isDone = true));
+    while (!sending.isDone) {
+      expect(await queue.getAny("a")).toMatchObject({ state: "delayed" });
+    }
+    expect((await Promise.all([queue.remove("a"), send(), sent]))[0]).toBe(true);
+  }
+});
+
+it("gives the jobs of both kinds of schedules their options", async () => {
+  const { topic, queue, work } = await start();
+  const options = { cron: "* * * * * *", maxTries: 2, retryMs: 0, timeoutMs: 5 };
+  work(() => new Promise(() => {}), { deadLetterTopic: "dead", retryMs: HOUR_MS });
+  await topic.storeSchedule("stored", { name: "stored", ...options });
+  await topic.schedule("client", { name: "client", ...options });
+  const dead = async () =>
+    new Set((await queue.list("dead")).jobs.map(({ value, tries }) => `${value} ${tries}`));
+  await expect.poll(dead, SLOW).toEqual(new Set(["stored 2", "client 2"]));
+  await expect(topic.storeSchedule("", { name: "a", ...options, maxTries: 0 })).rejects.toThrow(
+    "maxTries",
+  );
+});
+
+it("lets a handler assign its own id to a job", async () => {
+  const { queue, work } = await start();
+  work((_, job) => [job.id, Object.assign(job, { id: "own" }).id]);
+  const sent = await queue.send("", { ...named("a"), keepResult: true });
+  expect(await queue.result(sent)).toEqual(["a", "own"]);
+});
+
 it("shows a job without options as due since it was sent, also in a queue that does not exist yet", async () => {
   const { mq, queue, finish } = await startQueue();
   const job = await queue.send("");
@@ -313,6 +382,50 @@ describe("a running job that is canceled", () => {
     await untilState("a", "canceled");
     expect([reasons, errors]).toEqual([["the job was canceled"], []]);
     expect([await queue.cancel("a"), (await queue.list("dead")).jobs]).toEqual([false, []]);
+  });
+
+  it("has an aborted signal when its handler first reads it", async () => {
+    const { queue, work } = await start();
+    const started = Promise.withResolvers<Job>();
+    work((_, job) => new Promise(() => started.resolve(job)), { leaseMs: HOUR_MS });
+    await queue.send("", named("a"));
+    const job = await started.promise;
+    const lose = vi.spyOn(job, "lose");
+    await queue.cancel("a");
+    await until(() => lose.mock.calls.length > 0);
+    expect(job.signal.reason).toMatchObject({ message: "the job was canceled" });
+  });
+
+  it("is no dead letter if its last attempt fails at the same time", async () => {
+    const { queue, work } = await start();
+    const canceled = new Map<string, Promise<boolean>>();
+    work(
+      async ({ value }) => {
+        canceled.set(value, queue.cancel(value));
+        await (value === "0" ? canceled.get(value) : sleep(Number(value) % 20));
+        throw new UnrecoverableError("no");
+      },
+      { deadLetterTopic: "dead" },
+    );
+    const expected: string[] = [];
+    for (const id of Array.from({ length: 40 }, (_, at) => String(at))) {
+      await queue.send(id, named(id));
+      await until(async () => (await queue.get(id)) === null);
+      expected.push(...((await canceled.get(id)) ? [] : [id]));
+    }
+    expect((await queue.list("dead")).jobs.map(({ id }) => id)).toEqual(expected);
+  });
+
+  it("is too late once the worker has announced a dead letter, until that fails", async () => {
+    const { queue, take, settle, moveLeader } = await startQueue(3);
+    const job = await queue.send("", named("a"));
+    const given = await take();
+    await settle(given, { pauseMs: LEASE_MS, kind: "renewal", error: "no" });
+    await moveLeader();
+    expect(await queue.cancel(job)).toBe(false);
+    await settle(given, { pauseMs: 0 });
+    await take();
+    expect(await queue.cancel(job)).toBe(true);
   });
 
   it("keeps its slot while its worker renews it, and ends with its lease", async () => {

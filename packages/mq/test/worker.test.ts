@@ -262,11 +262,13 @@ describe("a work queue", () => {
     );
     let die: (reason: Error) => void = () => {};
     const death = new Promise<never>((_, reject) => (die = reject));
+    let hasSent = false;
     let isDying = false;
-    // The worker goes silent at its first acknowledgement.
+    // The worker goes silent at its first acknowledgement of a dead letter.
     const channel: MqChannel = {
       call: (command, ...rest) => {
-        isDying ||= command === MqCommand.settle;
+        hasSent ||= command === MqCommand.produce;
+        isDying ||= hasSent && command === MqCommand.settle;
         return isDying && command !== MqCommand.produce
           ? death
           : cluster.client.call(command, ...rest);

@@ -1,5 +1,6 @@
 import { type MqClient, type Consumer, type SeekTarget } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
+import { timestampOf } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
 import type { ConnectOptions } from "../client/connect.ts";
 import { print, type Terminal } from "../terminal.ts";
@@ -27,10 +28,6 @@ export interface TailOptions extends ConnectOptions {
 
 const GAP_CHECK_MS = 100;
 
-/** Date.parse is too lenient: it reads latest-10 as a day in 2001. */
-const ISO_TIME =
-  /^(\d{4}-\d\d(?:-\d\d)?)(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?)?$/u;
-
 export function parseFrom(text: string): From {
   if (text === "earliest" || text === "latest") {
     return text;
@@ -38,12 +35,8 @@ export function parseFrom(text: string): From {
   if (/^\d+$/u.test(text)) {
     return { offset: Number(text) };
   }
-  const [, day = ""] = ISO_TIME.exec(text) ?? [];
-  const dayMs = Date.parse(day);
-  // Date.parse would turn 31 February into a day in March.
-  const isDay = dayMs >= 0 && new Date(dayMs).toISOString().startsWith(day);
-  const timestampMs = isDay ? Date.parse(text) : -1;
-  if (Number.isNaN(timestampMs) || timestampMs < 0) {
+  const timestampMs = timestampOf(text);
+  if (timestampMs === null) {
     throw new InvalidArgumentError("Expected earliest, latest, an offset or a time.");
   }
   return { timestampMs };

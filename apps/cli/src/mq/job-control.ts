@@ -1,7 +1,13 @@
 import type { JobQueue, JobRef, AnyJobState, QueueSendOptions } from "@dt/mq";
-import { ANY_JOB_STATES, formatJobRef, MqConnection, parseJobRef } from "@dt/mq/internal";
+import {
+  ANY_JOB_STATES,
+  formatJobRef,
+  MqConnection,
+  parseJobRef,
+  UNIQUE_POLICIES,
+} from "@dt/mq/internal";
 import { InvalidArgumentError, Option, type Command } from "commander";
-import { parsePause } from "../amount.ts";
+import { parsePause, timestampOf } from "../amount.ts";
 import { appendPair, positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { noJob, usageError } from "../cli-error.ts";
@@ -10,14 +16,14 @@ import type { AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, outputOption, printOutput } from "../output.ts";
 import { print, printable, printableLines, warn } from "../terminal.ts";
 import { messageJson, shorten } from "./format-message.ts";
+import { jobOptionsOf, withJobFlags } from "./job-flags.ts";
 import { checkQueue, withMq } from "./with-mq.ts";
 
 export interface JobOptions extends AdminCommandOptions {
   readonly queue: string;
 }
 
-interface AddOptions
-  extends JobOptions, Pick<QueueSendOptions, "id" | "tag" | "priority" | "unique"> {
+interface AddOptions extends JobOptions, Pick<QueueSendOptions, "id" | "tag" | "runAt" | "unique"> {
   readonly key?: string;
   readonly header?: Readonly<Record<string, string>>;
   readonly delay?: number;
@@ -47,25 +53,20 @@ export function registerJobControl(job: Command, context: CliContext): void {
       .argument("<topic>", "topic name")
       .requiredOption("--queue <name>", "queue name")
       .addOption(outputOption());
-  command("add")
+  withJobFlags(command("add"))
     .description("send a job, and print its position")
     .argument("<value>", "the job's data")
     .option("--id <text>", "job id")
     .addOption(
-      new Option("--unique <policy>", "what to do while a job with this id is unfinished").choices([
-        "ignore",
-        "replace",
-        "debounce",
-      ]),
-    )
-    .addOption(
-      new Option("--priority <level>", "priority").choices(["low", "normal", "high", "urgent"]),
+      new Option("--unique <policy>", "what to do while a job with this id is unfinished").choices(
+        UNIQUE_POLICIES,
+      ),
     )
     .option("--delay <time>", "delay the job by this long, such as 10m", parsePause)
+    .option("--run-at <time>", "instead of --delay, a time such as 2030-01-31T09:00Z", parseRunAt)
     .option("--key <text>", "key, for the queue's limit per key")
     .option("--header <name=value>", "header; repeatable", appendPair)
     .option("--tag <text>", "tag that work queues can filter on")
-    .option("--keep-result", "store the result for dt mq job result", false)
     .option("--wait", "wait for the result, and print it instead of the position", false)
     .action((topic: string, value: string, options: AddOptions) =>
       addJob(context, topic, value, options),
@@ -132,24 +133,33 @@ function parsePosition(text: string): JobRef {
   return job;
 }
 
+function parseRunAt(text: string): number {
+  const timeMs = timestampOf(text);
+  if (timeMs === null) {
+    throw new InvalidArgumentError("Expected a time such as 2030-01-31T09:00Z.");
+  }
+  return timeMs;
+}
+
 function addJob(
   context: CliContext,
   topic: string,
   value: string,
   options: AddOptions,
 ): Promise<void> {
-  const {
+  const { id, unique, delay: delayMs, runAt, key, header: headers, tag, wait } = options;
+  const keepResult = options.keepResult || wait;
+  const job = {
+    ...jobOptionsOf(options),
     id,
     unique,
-    priority,
-    delay: delayMs,
+    delayMs,
+    runAt,
     key,
-    header: headers,
+    headers,
     tag,
     keepResult,
-    wait,
-  } = options;
-  const job = { id, unique, priority, delayMs, key, headers, tag, keepResult: keepResult || wait };
+  };
   return withClient(context, options, async (raft) => {
     const mq = new MqConnection(raft, {});
     await checkQueue(mq, topic, options.queue);

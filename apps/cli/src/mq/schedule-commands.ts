@@ -8,6 +8,7 @@ import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, printOutput } from "../output.ts";
 import { print, printable } from "../terminal.ts";
 import { bytesJson, shorten } from "./format-message.ts";
+import { jobOptionsOf, withJobFlags } from "./job-flags.ts";
 import { withMq } from "./with-mq.ts";
 
 interface SetOptions extends AdminCommandOptions, Omit<StoredScheduleOptions, "name" | "cron"> {
@@ -36,7 +37,7 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
       { topic, name, outcome },
       () => `${outcome} ${printable(name)}\n`,
     );
-  command("set")
+  withJobFlags(command("set"))
     .description("create a schedule, or replace the one of that name")
     .argument("<name>", "schedule name")
     .argument("<value>", "the value of each message")
@@ -61,21 +62,13 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
         "whether queues accept an occurrence while the previous one is unfinished",
       ).choices(["allow", "skip"]),
     )
-    .addOption(
-      new Option("--priority <level>", "priority of each job").choices([
-        "low",
-        "normal",
-        "high",
-        "urgent",
-      ]),
-    )
     .option("--key <text>", "key of each message")
     .option("--header <name=value>", "header of each message; repeatable", appendPair)
     .option("--partition <n>", "send to this partition instead of partition 0", wholeNumber)
     .option("--tag <text>", "tag that work queues can filter on")
     .action(async (topic: string, name: string, value: string, options: SetOptions) => {
       const { key, header: headers, partition, tag, cron, timeZone, missed } = options;
-      const { every: everyMs, overlap, priority } = options;
+      const { every: everyMs, overlap } = options;
       const interval = everyMs === undefined ? null : { everyMs };
       const timing = cron === undefined ? interval : { cron };
       if (timing === null) {
@@ -83,7 +76,9 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
       }
       const message = asJob({ key, value, headers, partition }, tag === undefined ? {} : { tag });
       await withMq(context, options, false, (mq) =>
-        mq.schedules(topic).set(message, { name, ...timing, timeZone, missed, overlap, priority }),
+        mq
+          .schedules(topic)
+          .set(message, { name, ...timing, timeZone, missed, overlap, ...jobOptionsOf(options) }),
       );
       await report(options, topic, name, "stored");
     });

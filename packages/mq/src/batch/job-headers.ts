@@ -24,6 +24,9 @@ export const JobHeader = {
   attempts: "dt-attempts",
 } as const;
 
+/** Only a message in a dead-letter topic has this header. */
+export const DEAD_LETTER_FROM = "dead-letter-from";
+
 export const UNIQUE_POLICIES = ["ignore", "replace", "debounce"] as const;
 type UniquePolicy = (typeof UNIQUE_POLICIES)[number];
 
@@ -51,6 +54,8 @@ export interface JobHeaders {
   readonly priority?: JobPriority | undefined;
   /** Set only for a message with an id. A dead letter and its retry are never unique. */
   readonly unique?: UniquePolicy | undefined;
+  /** For a dead debounced job that was sent back, the `idHash` of its other versions. */
+  readonly retryOf?: string | undefined;
 }
 
 export const NO_JOB_HEADERS: JobHeaders = { timestampMs: 0, dueMs: 0, tag: null, idHash: null };
@@ -62,7 +67,9 @@ const ID = Buffer.from(JobHeader.id);
 /** The headers that `readJobHeaders` reads. */
 const NAMES = (
   ["deliverAt", "deliverTo", "tag", "id", "deadLetterId", "priority", "unique"] as const
-).map((name) => Buffer.from(JobHeader[name]));
+)
+  .map((name) => Buffer.from(JobHeader[name]))
+  .concat(Buffer.from(DEAD_LETTER_FROM));
 
 function isName(buf: Buffer, start: number, end: number, name: Buffer): boolean {
   let isSame = end - start === name.length;
@@ -114,9 +121,11 @@ export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): Job
       }
     }
   });
-  const [deliverAt, deliverTo, tag, id, deadLetterId, priority, unique] = values;
+  const [deliverAt, deliverTo, tag, id, deadLetterId, priority, unique, deadFrom] = values;
   let idHash = id === undefined ? null : hashOf(id);
+  let retryOf: string | undefined;
   if (idHash !== null && deadLetterId !== undefined) {
+    retryOf = deadFrom === undefined && unique?.toString() === "debounce" ? idHash : undefined;
     idHash = hashOf(Buffer.concat([Buffer.from(idHash), deadLetterId]));
   }
   const timestampMs = Math.min(
@@ -132,6 +141,7 @@ export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): Job
     idHash,
     priority: priority && priorityOf(priority),
     unique: policy === undefined ? undefined : UNIQUE_POLICIES.find((each) => each === policy),
+    retryOf,
   };
 }
 

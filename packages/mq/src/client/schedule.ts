@@ -6,11 +6,17 @@ import { isAhead, rewind, startAt, Timetable, type Progress } from "../schedule/
 import type { MqChannel } from "./channel.ts";
 import { NAME, resolveOptions, type Remedies } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
+import {
+  SCHEDULED_DEFAULTS,
+  SCHEDULED_RULES,
+  withJobOptions,
+  type ScheduledJobOptions,
+} from "./queue/job-options.ts";
 import type { TopicCache } from "./topic-cache.ts";
 import { asJob } from "./worker/as-job.ts";
 
 /** Options of `MqClient.schedule`. */
-export interface ScheduleOptions {
+export interface ScheduleOptions extends ScheduledJobOptions {
   /** Identifies the schedule in its topic. Processes that use the same name share the occurrences. */
   readonly name: string;
   /** A cron expression with five fields, or six with the seconds first, or a name such as `@daily`. */
@@ -36,9 +42,7 @@ export const SCHEDULE_REMEDIES: Remedies = {
   every: "use everyMs, in a stored schedule",
   pattern: "use cron",
   tz: "use timeZone",
-  attempts: "set maxTries on the worker",
-  maxTries: "set it on the worker",
-  timeoutMs: "set it on the worker",
+  attempts: "use maxTries",
 };
 
 const DEFAULTS = {
@@ -47,12 +51,14 @@ const DEFAULTS = {
   timeZone: "UTC",
   catchUpMs: 300_000,
   onError: null as ((error: unknown) => void) | null,
+  ...SCHEDULED_DEFAULTS,
 };
 const REQUIRED = { name: NAME, cron: is.string };
 const RULES = {
   timeZone: is.string,
   catchUpMs: is.integer(0, MAX_LATE_MS),
   onError: is.nullable(is.func),
+  ...SCHEDULED_RULES,
 };
 
 /**
@@ -98,7 +104,7 @@ export class Schedule implements AsyncDisposable {
       SCHEDULE_REMEDIES,
     );
     checker.check({ name: this.#options.name, cron: this.#options.cron }, REQUIRED);
-    this.#message = copyMessage(asJob(message, {}));
+    this.#message = withJobOptions(copyMessage(asJob(message, {})), this.#options);
   }
 
   /** The time of the next occurrence, in milliseconds since the epoch. Infinity if there is none. */

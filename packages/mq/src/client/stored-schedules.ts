@@ -1,6 +1,5 @@
 import { is } from "@dt/codec/internal";
 import type { BytesInput } from "../batch/batch-writer.ts";
-import { JobHeader, PRIORITIES, type JobPriority } from "../batch/job-headers.ts";
 import { HISTORY_LEVEL, MqCommand } from "../command/numbers.ts";
 import {
   decodeMessage,
@@ -21,6 +20,13 @@ import { intervalExpression, isInterval, Timetable } from "../schedule/timetable
 import type { MqChannel } from "./channel.ts";
 import { NAME, resolveOptions } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
+import {
+  SCHEDULED_DEFAULTS,
+  SCHEDULED_RULES,
+  withJobOptions,
+  withoutJobOptions,
+  type ScheduledJobOptions,
+} from "./queue/job-options.ts";
 import { callAtLevel } from "./queue/queue-calls.ts";
 import { SCHEDULE_REMEDIES } from "./schedule.ts";
 import type { TopicCache } from "./topic-cache.ts";
@@ -31,10 +37,7 @@ export type StoredScheduleOptions = Pick<ScheduleTiming, "name" | "cron"> & {
   readonly [K in keyof Pick<ScheduleTiming, "timeZone" | "missed" | "overlap">]?:
     | ScheduleTiming[K]
     | undefined;
-} & {
-  /** The priority of each job. Default "normal". */
-  readonly priority?: JobPriority | undefined;
-};
+} & ScheduledJobOptions;
 
 /** Options of `StoredSchedules.set` for an interval. */
 export interface IntervalScheduleOptions extends Omit<StoredScheduleOptions, "cron"> {
@@ -56,7 +59,7 @@ const DEFAULTS = {
     overlap: "allow",
   } as ScheduleTiming),
   everyMs: null as number | null,
-  priority: null as JobPriority | null,
+  ...SCHEDULED_DEFAULTS,
 };
 const RULES = {
   timeZone: NAME,
@@ -68,7 +71,7 @@ const RULES = {
       (ms: number) => Number.isInteger(ms) && ms > 0 && ms % 1000 === 0 && ms <= MAX_PAUSE_MS,
     ),
   ),
-  priority: is.nullable(is.oneOf(...PRIORITIES)),
+  ...SCHEDULED_RULES,
 };
 
 /**
@@ -95,22 +98,13 @@ export class StoredSchedules {
     input: MessageInput,
     options: StoredScheduleOptions | IntervalScheduleOptions,
   ): Promise<void> {
-    const { everyMs, priority, overlap, ...given } = resolveOptions(
-      options,
-      DEFAULTS,
-      RULES,
-      {},
-      SCHEDULE_REMEDIES,
-    );
+    const resolved = resolveOptions(options, DEFAULTS, RULES, {}, SCHEDULE_REMEDIES);
+    const { everyMs, overlap, ...given } = withoutJobOptions(resolved);
     const timing = everyMs === null ? given : { ...given, cron: intervalExpression(everyMs) };
     const problems =
       everyMs !== null && given.cron !== "" ? ["everyMs: cannot be combined with cron"] : [];
     checker.check({ name: timing.name, cron: timing.cron }, { name: NAME, cron: NAME }, problems);
-    const plain = copyMessage(asJob(input, {}));
-    const message =
-      priority === null
-        ? plain
-        : { ...plain, headers: { ...plain.headers, [JobHeader.priority]: priority } };
+    const message = withJobOptions(copyMessage(asJob(input, {})), resolved);
     await Timetable.parse(timing.cron, timing.timeZone);
     this.#topics.forget(this.#topic);
     // This throws if the topic cannot accept the message.

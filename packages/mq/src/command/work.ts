@@ -56,7 +56,10 @@ export interface SettledJob extends GivenJob {
   readonly pauseMs: number | null;
   /** Distinguishes a lease renewal from a retry, and a dead letter from a success. */
   readonly kind?: (typeof OUTCOME_KINDS)[number];
-  /** The message of the attempt's error. Earlier versions reject a request with this field or the next two. */
+  /**
+   * The message of the attempt's error. In a renewal, it announces a dead letter. Earlier versions reject a request with this field or the
+   * next two.
+   */
   readonly error?: string | undefined;
   /** JSON. */
   readonly progress?: string | undefined;

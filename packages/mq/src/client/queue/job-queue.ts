@@ -240,18 +240,15 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
    * there is none. Of several unfinished jobs with an id, it returns the oldest.
    */
   async get(job: JobRef | string): Promise<Info | null> {
-    const ref = await this.#refOf(job);
-    const found = ref === null ? null : await this.#find(ref);
+    const found = await this.#withRef(job, (ref) => this.#find(ref));
     return found && ((await this.#complete(found)) as Info);
   }
 
   /** Like `get`, but returns a finished job if there is no unfinished one. That needs the setting `keepFinishedMs`. */
   async getAny(job: JobRef | string): Promise<AnyJobInfo<Info> | null> {
-    const ref = await this.#refOf(job);
-    const isDead = ref?.deadLetter !== undefined;
-    let found = ref === null ? null : await this.#find(ref);
-    if (found === null && !isDead) {
-      found = await this.#history.find(ref ?? job);
+    let found = await this.#withRef(job, (ref) => this.#find(ref));
+    if (found === null && (typeof job === "string" || job.deadLetter === undefined)) {
+      found = await this.#history.find(job);
     }
     return found && this.#complete(found);
   }
@@ -320,7 +317,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /**
    * Like `remove`, but also for a running job. Its `job.signal` aborts in the process of its worker, and it is not retried. It stays
-   * `running` until its handler has ended. Resolves with false if the job is finished. It requires feature level 4.
+   * `running` until its handler has ended. Resolves with false if the job is finished, or its dead letter is being written. It requires feature level 4.
    */
   async cancel(job: JobRef | string): Promise<boolean> {
     checker.check({ job }, typeof job === "string" ? { job: JOB_ID } : REF);
@@ -431,6 +428,22 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   #checkOnce(): Promise<unknown> {
     this.#checked ??= this.#checkName(MqCommand.inspectQueue).finally(() => (this.#checked = null));
     return this.#checked;
+  }
+
+  /** Repeats `use` while it returns null because another job has taken the id since it was looked up. */
+  async #withRef<T>(
+    job: JobRef | string,
+    use: (ref: JobRef) => Promise<T | null>,
+  ): Promise<T | null> {
+    for (let ref = await this.#refOf(job); ref !== null;) {
+      const result = await use(ref);
+      if (result !== null) {
+        return result;
+      }
+      const next = await this.#refOf(job);
+      ref = next?.offset === ref.offset ? null : next;
+    }
+    return null;
   }
 
   async #refOf(job: JobRef | string): Promise<JobRef | null> {

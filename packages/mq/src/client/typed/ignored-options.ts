@@ -1,17 +1,10 @@
-const QUEUE_ONLY = [
-  "priority",
-  "unique",
-  "keepResult",
-  "runAt",
-  "maxTries",
-  "retryMs",
-  "maxRetryMs",
-  "timeoutMs",
-];
+import { JOB_RULES } from "../queue/job-options.ts";
 
 /** Options of other job queues, and those of a queue handle, with what to use instead. */
 const REMEDIES: ReadonlyMap<string, string> = new Map([
-  ...QUEUE_ONLY.map((name) => [name, "send the job with topic.queue(name).send"] as const),
+  ...Object.keys(JOB_RULES).map(
+    (name) => [name, "send the job with topic.queue(name).send"] as const,
+  ),
   ...Object.entries({
     'use id with unique: "ignore"': ["jobId", "singletonKey"],
     "use id and unique": ["deduplication", "debounce", "singletonSeconds"],

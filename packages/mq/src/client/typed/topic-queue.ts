@@ -1,22 +1,20 @@
-import { isDate } from "node:util/types";
 import { is } from "@dt/codec/internal";
-import {
-  JobHeader,
-  PRIORITIES,
-  UNIQUE_POLICIES,
-  type JobPriority,
-} from "../../batch/job-headers.ts";
 import { MAX_OFFSETS } from "../../command/queue.ts";
-import { MAX_PAUSE_MS } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
 import { required } from "../../required.ts";
 import type { Message } from "../producer/message.ts";
 import type { JobInfo } from "../queue/job-info.ts";
+import {
+  JOB_RULES,
+  needsOf,
+  withJobOptions,
+  withoutJobOptions,
+  type QueueJobOptions,
+} from "../queue/job-options.ts";
 import { JobQueue, type QueueOptions, type QueueParts } from "../queue/job-queue.ts";
 import { Needs, QueueSender, sentJob, type SentJob } from "../queue/queue-sender.ts";
 import type { JobOptions } from "../worker/as-job.ts";
-import { ATTEMPT_RULES, type AttemptOptions } from "../worker/attempt-options.ts";
 import type { Worker } from "../worker/worker.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
 import { warnOnce } from "./ignored-options.ts";
@@ -25,29 +23,7 @@ import type { TypedSender } from "./typed-sender.ts";
 import type { ValueFormat } from "./value-format.ts";
 
 /** Options of `TopicQueue.send`. `priority`, `unique` and `keepResult` require feature level 3, and create the queue. */
-export interface QueueSendOptions extends Omit<Message, "value">, JobOptions, AttemptOptions {
-  /** The time before which the job does not start, as a date or in milliseconds since the epoch. It replaces `delayMs`. */
-  readonly runAt?: Date | number | undefined;
-  /**
-   * Default "normal". A job starts before the waiting jobs of a lower priority in its partition. Due
-   * retries start first. The header is `dt-priority`.
-   */
-  readonly priority?: JobPriority | undefined;
-  /**
-   * Makes `id` unique while the job is unfinished, and free afterwards. If such a job exists, this one is
-   * ignored or replaces it. A running job is never replaced. Jobs with one id must have the same `key`, or
-   * none. For an ignored job, `send` returns the position of the existing one. A dead job frees its id, and
-   * does not claim it again when it is retried. The header is `dt-unique`. Default: `id` deduplicates for
-   * an hour.
-   *
-   * `debounce` is like `replace`, but adds the job if the existing one is running. It starts when that attempt
-   * has ended, and replaces its retry. A dead version cannot be retried once a later one was sent. This requires
-   * feature level 4.
-   */
-  readonly unique?: "ignore" | "replace" | "debounce" | undefined;
-  /** Stores the job's result or failure for `result`. The header is `dt-keep-result`. Default false. */
-  readonly keepResult?: boolean | undefined;
-}
+export interface QueueSendOptions extends Omit<Message, "value">, JobOptions, QueueJobOptions {}
 
 /** A job of a typed queue. */
 export interface TypedJobInfo<T> extends JobInfo {
@@ -62,20 +38,6 @@ interface TopicParts<In, Out> {
   toMessage(job: Omit<Message, "value"> & JobOptions & { readonly value: In }): Message;
   worker(options: WorkerOptions): Worker;
 }
-
-const RULES = {
-  priority: is.optional(is.oneOf(...PRIORITIES)),
-  unique: is.optional(is.oneOf(...UNIQUE_POLICIES)),
-  runAt: is.optional(
-    is.matching(
-      "a date or a time in milliseconds, at most 366 days ahead",
-      (time: unknown) =>
-        (isDate(time) || Number.isFinite(time)) && Number(time) <= Date.now() + MAX_PAUSE_MS,
-    ),
-  ),
-  ...ATTEMPT_RULES,
-  keepResult: is.optional(is.boolean),
-};
 
 /** A work queue of a typed topic. Handlers return a `Result`. Every queue of the topic receives the jobs that are sent here. */
 export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobInfo<Out>, Result> {
@@ -178,17 +140,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
   }
 
   #toMessage(job: QueueSendOptions & { readonly value: In }): Message {
-    const {
-      priority,
-      unique,
-      keepResult,
-      runAt,
-      maxTries,
-      retryMs,
-      maxRetryMs,
-      timeoutMs,
-      ...fields
-    } = job;
+    const { unique, runAt } = job;
     const hasId = (job.id ?? null) !== null;
     const problems = [
       ...(unique !== undefined && !hasId ? ["unique: requires an id"] : []),
@@ -196,30 +148,13 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
         ? ["runAt: cannot be combined with delayMs"]
         : []),
     ];
-    checker.check(job, RULES, problems);
+    checker.check(job, JOB_RULES, problems);
     if (hasId && unique === undefined) {
       warnOnce(
         'a job with an id is skipped if the id was used within an hour, although send reports "added"; set unique to get the real outcome',
       );
     }
-    const message = this.#topic.toMessage(fields);
-    const headers = { ...message.headers };
-    if (priority !== undefined) {
-      headers[JobHeader.priority] = priority;
-    }
-    if (unique !== undefined) {
-      headers[JobHeader.unique] = unique;
-    }
-    if (keepResult === true) {
-      headers[JobHeader.keepResult] = "1";
-    }
-    if (runAt !== undefined) {
-      headers[JobHeader.deliverAt] = String(Math.ceil(Number(runAt)));
-    }
-    if ((maxTries ?? retryMs ?? maxRetryMs ?? timeoutMs) !== undefined) {
-      headers[JobHeader.attempts] = JSON.stringify({ maxTries, retryMs, maxRetryMs, timeoutMs });
-    }
-    return { ...message, headers };
+    return withJobOptions(this.#topic.toMessage(withoutJobOptions(job)), job);
   }
 }
 
@@ -228,14 +163,4 @@ interface Sent {
   readonly deliveries: readonly PromiseSettledResult<Delivery>[];
   /** One for each stored message. */
   readonly outcomes: Promise<SentJob[]>;
-}
-
-function needsOf({ priority, unique, keepResult }: QueueSendOptions): Needs {
-  if (unique === "debounce") {
-    return Needs.debounce;
-  }
-  if ((priority ?? unique) !== undefined) {
-    return Needs.index;
-  }
-  return keepResult === true ? Needs.control : Needs.nothing;
 }

@@ -8,7 +8,8 @@ import type { WorkerPartition } from "./worker-partition.ts";
 /** What an attempt asks of its worker. */
 export interface AttemptOwner {
   report(attempt: Attempt, progress: string): Promise<void>;
-  watchCancellations(part: WorkerPartition): void;
+  /** Unlike `report`, it rejects during an outage. */
+  reportFinal(attempt: Attempt): Promise<void>;
 }
 
 /** One delivery of a job to this worker. */
@@ -23,8 +24,6 @@ export class Attempt {
   /** Another worker may have the job. */
   isLost = false;
   isCanceled = false;
-  /** The handler uses its signal. */
-  isListening = false;
   /** Null until the handler starts. */
   message: ReceivedMessage | null = null;
   /** The deadline of `close` has ended the attempt. */
@@ -61,9 +60,10 @@ export class Attempt {
     return this.#owner.report(this, progress);
   }
 
-  listen(): void {
-    this.isListening = true;
-    this.#owner.watchCancellations(this.part);
+  /** Tells the leader that `error` is the job's last, after which it cannot be canceled. Resolves with false if it is too late. */
+  async reportFinal(): Promise<boolean> {
+    await this.#owner.reportFinal(this);
+    return !this.isLost;
   }
 
   cancel(): void {
@@ -73,10 +73,12 @@ export class Attempt {
   }
 
   /** Extends the lease. This also succeeds after its end, unless the job was delivered again. */
-  async renew(leaseMs: number, progress?: string): Promise<void> {
+  async renew(leaseMs: number, progress?: string, error?: string): Promise<void> {
     const expiresMs = performance.now() + leaseMs;
     const { offset, tries } = this;
-    if (await this.part.settle({ offset, tries, pauseMs: leaseMs, kind: "renewal", progress })) {
+    if (
+      await this.part.settle({ offset, tries, pauseMs: leaseMs, kind: "renewal", progress, error })
+    ) {
       this.expiresMs = Math.max(this.expiresMs, expiresMs);
     } else {
       this.lose();

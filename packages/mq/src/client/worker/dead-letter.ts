@@ -1,7 +1,7 @@
 import { isError } from "@dt/codec/internal";
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import type { BatchCodecs } from "../../batch/compression.ts";
-import { JobHeader } from "../../batch/job-headers.ts";
+import { DEAD_LETTER_FROM, JobHeader } from "../../batch/job-headers.ts";
 import { LEASES_PER_HISTORY } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { MqError } from "../../errors.ts";
@@ -36,7 +36,7 @@ export interface DeadLetter {
 
 const Header = {
   queue: "dead-letter-queue",
-  from: "dead-letter-from",
+  from: DEAD_LETTER_FROM,
   tries: "dead-letter-tries",
   reason: "dead-letter-reason",
   stack: "dead-letter-stack",

@@ -100,8 +100,10 @@ export class JobHandler {
         return null;
       }
       try {
-        const stored = await this.#retry.run(() =>
-          this.#deadLetters.send(deadLetterTopic, attempt, message, reason, stackOf(failure)),
+        const stored = await this.#retry.run(async () =>
+          (await attempt.reportFinal())
+            ? this.#deadLetters.send(deadLetterTopic, attempt, message, reason, stackOf(failure))
+            : null,
         );
         if (stored !== null) {
           attempt.isDead = true;

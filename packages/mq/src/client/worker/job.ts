@@ -8,8 +8,6 @@ const DELAY = { delayMs: PAUSE.pauseMs };
 /** The delivery that a job belongs to. */
 interface Reporter {
   readonly id: string | null;
-  /** Starts to watch for a cancellation. */
-  listen(): void;
   report(progress: string): Promise<void>;
 }
 
@@ -33,15 +31,22 @@ export class Job {
     return this.#reporter?.id ?? null;
   }
 
+  /** Programs for 0.3.0 add their own `id`. It changes only this object. */
+  set id(value: string | null) {
+    Object.defineProperty(this, "id", {
+      value,
+      writable: true,
+      enumerable: true,
+      configurable: true,
+    });
+  }
+
   /**
    * Aborted when the job is canceled, when the lease has expired, after `timeoutMs`, and at the deadline of `close`. If a handler
    * uses the signal and it is aborted, the attempt fails even if the handler returns.
    */
   get signal(): AbortSignal {
-    if (this.#losing === null) {
-      this.#losing = new AbortController();
-      this.#reporter?.listen();
-    }
+    this.#losing ??= new AbortController();
     if (this.#reason !== null) {
       this.#losing.abort(this.#reason);
     }

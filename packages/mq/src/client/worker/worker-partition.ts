@@ -46,6 +46,8 @@ export class WorkerPartition implements MessageSource {
   isFull = false;
   /** Outcomes that failed to reach the partition. A take before them could return the same jobs with an expired lease. */
   unsent = 0;
+  /** The number of jobs whose handlers have not ended. */
+  running = 0;
   /** No request for cancellations may start before this time, by `performance.now()`. It is Infinity while one is in flight. */
   watchAfterMs = 0;
   readonly #channel: MqChannel;

@@ -260,7 +260,12 @@ export class Worker {
 
   readonly #turn = (): void => {
     this.#isDue = false;
-    this.#parts.forEach((part) => part.flush());
+    for (const part of this.#parts.values()) {
+      part.flush();
+      if (part.running > 0 && part.watchAfterMs <= performance.now()) {
+        void this.#watchCancellations(part);
+      }
+    }
     if (this.#closing.signal.aborted) {
       return;
     }
@@ -376,8 +381,10 @@ export class Worker {
     if (isLate) {
       // After a slow response, as during an election, the worker cannot tell how much of the lease is left.
       await this.#renew(attempt);
+      this.#schedule();
     }
     this.#held.add(attempt);
+    part.running++;
     try {
       if (attempt.isLost || this.#isOverdue) {
         attempt.isPostponed = true;
@@ -398,6 +405,7 @@ export class Worker {
       }
     } finally {
       this.#held.delete(attempt);
+      part.running--;
       this.#closers.delete(attempt);
     }
     this.#free++;
@@ -450,9 +458,6 @@ export class Worker {
       }
       if (isDue) {
         void this.#renew(attempt);
-        if (attempt.isListening) {
-          this.#owner.watchCancellations(attempt.part);
-        }
       }
     }
     const waitMs = Math.min(Math.ceil(wakeMs - nowMs), MAX_TIMER_MS);
@@ -463,19 +468,18 @@ export class Worker {
     // Progress travels with a renewal, which must not follow the attempt's outcome.
     report: (attempt, progress) =>
       this.#held.has(attempt) ? this.#renew(attempt, progress) : Promise.resolve(),
-    watchCancellations: (part) => {
-      if (part.watchAfterMs <= performance.now()) {
-        void this.#watchCancellations(part);
-      }
+    reportFinal: (attempt) => {
+      this.#schedule();
+      return attempt.renew(this.#options.leaseMs, undefined, attempt.error);
     },
   };
 
-  /** Aborts canceled jobs, while any handler of the partition uses its signal. Never rejects. */
+  /** Aborts canceled jobs, while any job of the partition is running. Never rejects. */
   async #watchCancellations(part: WorkerPartition): Promise<void> {
     const held = (): Attempt[] => [...this.#held].filter((attempt) => attempt.part === part);
     part.watchAfterMs = Infinity;
     try {
-      for (let known: number[] = []; held().some(({ isListening }) => isListening);) {
+      for (let known: number[] = []; part.running > 0;) {
         known = await part.canceled(known, this.#ended.signal);
         const canceled = new Set(known);
         held()

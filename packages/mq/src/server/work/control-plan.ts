@@ -32,6 +32,8 @@ export class ControlPlan {
   readonly #hasHistoryLevel: boolean;
   /** The running jobs that this plan has canceled. */
   readonly #canceled = new Set<number>();
+  /** The jobs of `setFinal` in this plan. */
+  readonly #final = new Set<number>();
   readonly #stored: QueueControl | null;
   readonly #nowMs: number;
   readonly #waiting = new Map<number, number>();
@@ -92,6 +94,17 @@ export class ControlPlan {
 
   isNext(offset: number, tries: number): boolean {
     return this.#stored?.notes.next.all.get(offset)?.text === String(tries);
+  }
+
+  /** Records that the worker of this delivery is writing a dead letter. Version 0.4.0 takes the note for an obsolete one of `setNext`. */
+  setFinal(offset: number, tries: number): void {
+    this.#final.add(offset);
+    this.note("next", offset, this.#hasHistoryLevel ? `final ${tries}` : undefined);
+  }
+
+  isFinal(offset: number, tries: number): boolean {
+    const stored = this.#stored?.notes.next.all.get(offset);
+    return stored?.text === `final ${tries}` || this.#final.has(offset);
   }
 
   /** Marks a running job. Requires `HISTORY_LEVEL`. */

@@ -111,11 +111,14 @@ export class JobDelivery {
   async #giveExpired(plan: WorkPlan, response: TakeResponse, connection: object): Promise<void> {
     const { expired, again } = this.#order;
     let offset: number | null;
-    while (
-      (offset = expired.first(plan.open, plan.find, plan.nowMs)) !== null &&
-      plan.control.isCanceled(offset)
-    ) {
-      plan.finish(offset, "canceled");
+    while ((offset = expired.first(plan.open, plan.find, plan.nowMs)) !== null) {
+      if (plan.control.isCanceled(offset)) {
+        plan.finish(offset, "canceled");
+      } else if (plan.lanes?.hasSuccessor(offset, plan) === true) {
+        plan.drop(offset);
+      } else {
+        break;
+      }
     }
     if (offset === null || !response.hasRoom || plan.control.msUntilStart > 0) {
       return;

@@ -288,6 +288,6 @@ export function isDeferred({ tries, isLeased, isPostponed }: OpenJob): boolean {
   return isLeased !== true && (tries === 0 || isPostponed === true);
 }
 
-function uniqueIdOf({ unique, idHash }: JobHeaders): string | null {
-  return unique === undefined || idHash === null ? null : idHash.slice(0, ID_CHARS);
+function uniqueIdOf({ unique, idHash, retryOf }: JobHeaders): string | null {
+  return (unique === undefined ? retryOf : idHash)?.slice(0, ID_CHARS) ?? null;
 }

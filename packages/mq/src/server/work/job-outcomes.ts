@@ -172,7 +172,7 @@ export class JobOutcomes {
     return jobs;
   }
 
-  /** Resolves with what `read` returns, as soon as that is news, or else after some seconds. */
+  /** Resolves with what `read` returns, as soon as that is news, or else after some seconds or a change of leadership. */
   #await<T>(read: () => T, isNews: (reply: T) => boolean, pauseMs: number = 0): Promise<T> {
     const { waiters } = this.#partition;
     return new Promise((resolve) => {
@@ -186,7 +186,7 @@ export class JobOutcomes {
       };
       const check = (isOver = false): void => {
         const reply = read();
-        if (isOver || isNews(reply)) {
+        if (isOver || isNews(reply) || !this.#partition.isLeading) {
           clearTimeout(timer);
           clearTimeout(pause);
           waiters.delete(onChange);

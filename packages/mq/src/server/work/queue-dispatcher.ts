@@ -270,7 +270,7 @@ export class QueueDispatcher {
       }
       case "cancel": {
         await pace(message.messages.length * JOB_BYTES);
-        const count = plan.cancel(message.messages);
+        const count = plan.cancel(plan.withLatest(message.messages));
         return count === null ? rejectAsFull : () => request.reply(encodeOffset, count);
       }
       case "mark": {

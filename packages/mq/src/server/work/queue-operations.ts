@@ -198,7 +198,9 @@ export class QueueOperations {
           "id" in wanted
             ? await this.#index.find({ queue, id: Buffer.from(wanted.id, "base64") })
             : (await this.#at(queue, wanted.offset)).map(({ message }) => message);
-        return { needsIndex: false, change: (plan) => counted(plan.cancel(messages, true)) };
+        const change: ChangeRequest["change"] = (plan) =>
+          counted(plan.cancel("id" in wanted ? plan.withLatest(messages) : messages, true));
+        return { needsIndex: false, change };
       }
       case "duplicates":
         return { needsIndex: true, change: () => () => this.#duplicates(wanted) };

@@ -146,17 +146,23 @@ export class WorkQueueHandler {
   }
 
   readonly #findJob = async (request: IncomingRequest, wanted: JobRequest): Promise<void> => {
-    const messages = await this.#index.find(wanted);
-    const plan = this.#operations.viewOf(wanted.queue);
-    for (const message of messages) {
-      const status = plan.statusOf(message);
-      const batch = status && (await this.#index.pick(message.offset));
-      if (status !== null && batch !== null) {
-        request.reply(encodeJobReply, { ...status, offset: message.offset, batch });
-        return;
+    for (let lastOffset = -1; ;) {
+      const messages = await this.#index.find(wanted);
+      const plan = this.#operations.viewOf(wanted.queue);
+      for (const message of messages) {
+        const status = plan.statusOf(message);
+        const batch = status && (await this.#index.pick(message.offset));
+        if (status !== null && batch !== null) {
+          return request.reply(encodeJobReply, { ...status, offset: message.offset, batch });
+        }
       }
+      // A message that arrived during the search may have replaced the last one.
+      const offset = messages.at(-1)?.offset ?? -1;
+      if (offset <= lastOffset || !plan.control.settings.isIndexed) {
+        return request.replyEmpty();
+      }
+      lastOffset = offset;
     }
-    request.replyEmpty();
   };
 
   readonly #cancelJob = async (request: IncomingRequest, wanted: JobRequest): Promise<void> => {

@@ -185,6 +185,13 @@ export class WorkPlan {
     } else if (idHash !== null) {
       this.#ids.set(idHash, timestampMs);
     }
+    if (headers.retryOf !== undefined && this.lanes?.isIndexed === true) {
+      if (this.lanes.original(headers, this) !== undefined) {
+        // A later version arrived while the dead one was sent back.
+        return false;
+      }
+      this.lanes.register(offset, headers);
+    }
     if (dueMs <= this.nowMs) {
       return true;
     }
@@ -387,6 +394,9 @@ export class WorkPlan {
     if (isPostponed) {
       this.control.configure({});
     }
+    if (kind === "renewal" && error !== undefined && !isCanceled) {
+      this.control.setFinal(offset, tries);
+    }
     this.control.note("error", offset, error);
     this.control.note("progress", offset, progress);
     this.set(offset, {
@@ -431,14 +441,24 @@ export class WorkPlan {
     };
   }
 
+  /** Adds the job that has replaced the last of the messages with one id since they were found. */
+  withLatest(messages: readonly JobMessage[]): readonly JobMessage[] {
+    const last = messages.at(-1);
+    const offset = (last && this.lanes?.original(last.headers, this)) ?? -1;
+    return last !== undefined && offset > last.offset
+      ? [...messages, { ...last, offset }]
+      : messages;
+  }
+
   /**
    * Cancels the messages that are unfinished jobs. Returns their number, or null at the limit. Running jobs are left out,
    * unless `withRunning` is set, which requires `HISTORY_LEVEL`.
    */
   cancel(messages: readonly JobMessage[], withRunning: boolean = false): number | null {
-    const jobs = messages.filter(
-      (each) => this.statusOf(each) !== null && (withRunning || !this.#isRunning(each.offset)),
-    );
+    const mayEnd = ({ offset }: JobMessage): boolean =>
+      !this.#isRunning(offset) ||
+      (withRunning && !this.control.isFinal(offset, this.find(offset)?.tries ?? 0));
+    const jobs = messages.filter((each) => this.statusOf(each) !== null && mayEnd(each));
     const unread = jobs.filter(({ offset }) => offset >= this.nextOffset).length;
     if (this.#queue.canceled.size + this.#canceled.size + unread > MAX_CANCELED) {
       return null;
