@@ -24,6 +24,7 @@ import type { Segment } from "./segment/segment.ts";
 import { SegmentList } from "./segment/segment-list.ts";
 import { type LostEnd, readMark, removeMark } from "./journal/damage-mark.ts";
 import type { SharedJournal } from "./journal/shared-journal.ts";
+import { backgroundOf } from "./fs/background.ts";
 
 /** The directory and identity of a log. */
 export interface FileLogLocation extends LogIdentity {
@@ -143,7 +144,13 @@ export class FileLog implements RaftLog {
         this.#closing === null && parts?.segments.all.includes(segment) === true;
       const isWanted = segment.nextIndex > firstIndex && segment.header.firstIndex <= lastIndex;
       if (parts !== null && isWanted && isLive()) {
-        const scan = scrubSegment(this.#fileSystem, parts, segment, isLive, onRepaired);
+        const scan = scrubSegment(
+          backgroundOf(this.#fileSystem),
+          parts,
+          segment,
+          isLive,
+          onRepaired,
+        );
         for await (const found of scan) {
           yield typeof found === "number" ? found : rangeOf(found);
         }
@@ -280,7 +287,7 @@ export class FileLog implements RaftLog {
       const last = this.#lostEnd === null ? this.#parts?.segments.last : undefined;
       const end = last && { index: last.nextIndex - 1, term: last.lastTerm };
       const known = { isOnly, end, isComplete: !isBundled && !this.isIncomplete() };
-      await removeLog(this.#fileSystem, directory, identity, this.#options, known);
+      await removeLog(backgroundOf(this.#fileSystem), directory, identity, this.#options, known);
       this.#journal?.forget(groupId);
       if (isBundled) {
         await removeBundled(this.#fileSystem, directory);
@@ -304,7 +311,7 @@ export class FileLog implements RaftLog {
       skippedIndex: this.#skippedIndex,
     };
     await importBundledFile(fileSystem, directory, identity);
-    const opened = await openLog(fileSystem, directory, identity, this.#options, use);
+    const opened = await openLog(backgroundOf(fileSystem), directory, identity, this.#options, use);
     const mark = await readMark(fileSystem, directory);
     this.#lostEnd = mark === null ? null : { file: mark.file, offset: mark.offset };
     this.#recovery = opened.report;

@@ -9,3 +9,4 @@ export {
 export { restoreStatus } from "./inspect/restore-status.ts";
 export { isOutOfFiles } from "./log-error.ts";
 export { startHistory } from "./inspect/start-history.ts";
+export { backgroundOf } from "./fs/background.ts";

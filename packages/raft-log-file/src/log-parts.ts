@@ -16,6 +16,7 @@ import type { Segment } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment-list.ts";
 import { DIRECT_SYNC } from "./journal/flush-sync.ts";
 import type { SharedJournal } from "./journal/shared-journal.ts";
+import { backgroundOf } from "./fs/background.ts";
 
 /** The components of an open log. */
 export interface LogParts {
@@ -52,7 +53,7 @@ export async function openParts(
   const { onFlush } = options;
   const isSynced = durability === "fsync";
   const files = new FileCache(fileSystem, readerFiles);
-  const hints = new HintWriter(fileSystem);
+  const hints = new HintWriter(backgroundOf(fileSystem));
   // Removing the hint makes the next open scan the whole segment and repair the corruption.
   const reader = new LogReader(
     segments,
@@ -102,7 +103,7 @@ export async function openParts(
     onFull: () => head.makeSpace(),
   });
   const head: HeadDropper = new HeadDropper({
-    fileSystem,
+    fileSystem: backgroundOf(fileSystem),
     segments,
     files,
     retention: { retainBytes, retainMs, dropDelayMs },

@@ -2,6 +2,7 @@ import { rm } from "node:fs/promises";
 import { join, dirname } from "node:path";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { DataDirectory, FileSystem } from "@dt/raft-log-file";
+import { backgroundOf } from "@dt/raft-log-file/internal";
 import * as z from "zod";
 import { checkGroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -34,7 +35,7 @@ export class GroupRecords {
 
   constructor(data: DataDirectory, fileSystem: FileSystem) {
     this.#data = data;
-    this.#fileSystem = fileSystem;
+    this.#fileSystem = backgroundOf(fileSystem);
   }
 
   /**

@@ -2,6 +2,7 @@ import { closeSync, existsSync, fsyncSync, mkdirSync, openSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { nodeFileSystem } from "@dt/raft-log-file";
+import { backgroundOf } from "@dt/raft-log-file/internal";
 
 /** The folder in a group's directory that holds the files of its kind. */
 export const STATE_FOLDER = "state";
@@ -29,7 +30,7 @@ export async function removeReplicaDirectories(dataDir: string, groupId: number)
   const path = join(dataDir, String(groupId), STATE_FOLDER);
   if (existsSync(path)) {
     await rm(path, { recursive: true, force: true });
-    await nodeFileSystem.syncDirectory(dirname(path));
+    await backgroundOf(nodeFileSystem).syncDirectory(dirname(path));
   }
 }
 

@@ -15,6 +15,7 @@ import { NextSegment, type NextSegmentContext } from "./next-segment.ts";
 import type { TailPiece } from "./segment-tail.ts";
 import { type FilledFile, SegmentFiller } from "./segment-filler.ts";
 import { poisoned, writeFailure } from "./write-failure.ts";
+import { inBackground } from "../fs/background.ts";
 
 export interface SegmentWriterContext extends CurrentSegmentContext, NextSegmentContext {
   readonly segments: SegmentList;
@@ -142,7 +143,7 @@ export class SegmentWriter implements FlushListener {
 
   async close(): Promise<void> {
     await closeAll([
-      () => this.#sync.leave(),
+      () => inBackground(this.#context.fileSystem, () => this.#sync.leave(), false),
       () => this.#filler.close(),
       () => this.#filler.release(this.#current.file),
       () => this.#next.close(),

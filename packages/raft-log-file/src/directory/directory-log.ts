@@ -9,6 +9,7 @@ import type { FileLogOptions } from "../options.ts";
 import type { SharedJournal } from "../journal/shared-journal.ts";
 import { HeardCommitFile, type HeardCommitFiles } from "./heard-commit-file.ts";
 import type { PeerRegistry } from "./peer-registry.ts";
+import { backgroundOf } from "../fs/background.ts";
 
 /** The location of a log and its callbacks into the data directory. */
 export interface DirectoryLogLocation extends FileLogLocation {
@@ -40,7 +41,7 @@ export class DirectoryLog extends FileLog {
   ) {
     super(location, options, fileSystem, undefined, journal);
     this.#location = location;
-    this.#fileSystem = fileSystem;
+    this.#fileSystem = backgroundOf(fileSystem);
     this.#keepsHeard = options.durability !== "os";
     this.stores = stores;
   }

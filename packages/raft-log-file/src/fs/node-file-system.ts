@@ -5,6 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { errorCodeOf, settled } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./file-system.ts";
 import { isOutOfFiles } from "../log-error.ts";
+import { runInBackground, watchThreadPool } from "./thread-pool.ts";
 
 const FLAGS: Readonly<Record<Exclude<OpenMode, "durable">, number>> = {
   read: constants.O_RDONLY,
@@ -45,17 +46,19 @@ export const nodeFileSystem: FileSystem = {
     return bavail * bsize;
   },
 
-  async syncDirectory(path) {
-    const directory = await whenFilesAreFree(() =>
-      fs.promises.open(path, constants.O_RDONLY | constants.O_DIRECTORY),
-    );
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
-  },
+  syncDirectory: (path) => syncDirectory(path, false),
 };
+
+export async function syncDirectory(path: string, isBackground: boolean): Promise<void> {
+  const directory = await whenFilesAreFree(() =>
+    fs.promises.open(path, constants.O_RDONLY | constants.O_DIRECTORY),
+  );
+  try {
+    await (isBackground ? runInBackground(() => directory.sync(), true) : directory.sync());
+  } finally {
+    await directory.close();
+  }
+}
 
 const FILES_RETRY_MS = 100;
 const FILES_RETRIES = 300;
@@ -89,10 +92,12 @@ class NodeFile implements StoredFile {
   }
 
   write(from: Buffer, start: number, end: number, position: number, done: Transferred): void {
+    watchThreadPool();
     fs.write(this.#descriptor, from, start, end - start, position, done);
   }
 
   writev(buffers: readonly Buffer[], position: number, done: Transferred): void {
+    watchThreadPool();
     fs.writev(this.#descriptor, buffers, position, done);
   }
 

@@ -13,17 +13,19 @@ const MAX_STATUS_FILES = 16;
 
 /** A FIFO semaphore. */
 export class Semaphore {
-  #free: number;
+  /** A change takes effect when running work ends. A fraction is rounded down. */
+  limit: number;
+  #running = 0;
   readonly #waiting: (() => void)[] = [];
 
   constructor(count: number) {
-    this.#free = count;
+    this.limit = count;
   }
 
   /** Starts `work` synchronously if a slot is free. */
   async run<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) {
-      this.#free--;
+    if (this.#running + 1 <= this.limit && this.#waiting.length === 0) {
+      this.#running++;
     } else {
       await new Promise<void>((resolve) => {
         this.#waiting.push(resolve);
@@ -37,11 +39,10 @@ export class Semaphore {
   }
 
   #end(): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) {
-      this.#free++;
-    } else {
-      next();
+    this.#running--;
+    while (this.#running + 1 <= this.limit && this.#waiting.length > 0) {
+      this.#running++;
+      this.#waiting.shift()?.();
     }
   }
 }

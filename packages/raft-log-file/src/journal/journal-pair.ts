@@ -15,6 +15,7 @@ import {
 } from "./journal-file.ts";
 import { writeJournalLife } from "./journal-life.ts";
 import type { Participant } from "./participant.ts";
+import { inBackground } from "../fs/background.ts";
 
 /** The number of segments that a checkpoint syncs concurrently. */
 const CHECKPOINT_WIDTH = 4;
@@ -243,8 +244,11 @@ export class JournalPair {
     part.isBusy = true;
     const left = [...part.dirty];
     const next = async (): Promise<void> => {
-      for (let participant = left.pop(); participant !== undefined; participant = left.pop()) {
-        if (part.dirty.has(participant) && (await participant.checkpoint())) {
+      while (left.length > 0) {
+        const participant = left.pop() as Participant;
+        const sync = async (): Promise<boolean> =>
+          part.dirty.has(participant) && participant.checkpoint();
+        if (await inBackground(this.#fileSystem, sync, part.dirty.has(participant))) {
           part.dirty.delete(participant);
         }
       }

@@ -1,10 +1,11 @@
 // Hot path: per flush. Bench: dt bench log --groups 100. No promises.
 //
-// When 16 or more flushes are being synced at the same time, flushes of up to 64 KiB go to the journal. Sharing ends after
+// When 3 or more flushes are being synced at the same time, flushes of up to 64 KiB go to the journal. Sharing ends after
 // 32 smaller batches in a row. Each log writes its journaled flushes to its segment in chunks of up to 128 KiB.
 //
 // Costs:
 // - Journaled data is written twice and buffered in memory.
+// - A flush waits for the batch before its own. Overlapping batches would make a torn frame look like corruption.
 // - Half of each file is a reserve for replay on a full disk.
 // - Flushes wait if a file fills before the other's segments are synced.
 // - Failures are shared. A failed journal sync fails the whole batch and disables the journal. If both copies of a synced
@@ -30,6 +31,11 @@ export interface SharedJournalOptions {
   /** Flushes share a sync once this many are waiting or being synced at the same time. */
   readonly hotFlushes: number;
   /**
+   * Delays the creation of the files, so that a few coincidences take no disk space. Each flush that reaches
+   * `hotFlushes` counts the flushes in flight, until the total is this large. Default 0.
+   */
+  readonly createAfter?: number;
+  /**
    * How many smaller batches still use the journal after a large one. Default: none. Under load, small batches occur
    * between large ones, and leaving the journal would make every log write out its tail buffer separately.
    */
@@ -41,7 +47,8 @@ export interface SharedJournalOptions {
 }
 
 const DEFAULT_JOURNAL_OPTIONS: SharedJournalOptions = {
-  hotFlushes: 16,
+  hotFlushes: 3,
+  createAfter: 128,
   smallWaves: 32,
   fileBytes: 32 << 20,
   initialFileBytes: 4 << 20,
@@ -69,6 +76,8 @@ export class SharedJournal implements FlushJournal {
   /** The participants of the batch that is being written. */
   #wave: Participant[] = [];
   #directCount = 0;
+  /** See `createAfter`. */
+  #contention = 0;
   #isHot = false;
   #smallWavesLeft = 0;
   #isPumpDue = false;
@@ -183,7 +192,10 @@ export class SharedJournal implements FlushJournal {
     if (this.#files.isMade) {
       this.#isHot = !this.#files.isBroken;
     } else if (!this.#isClosed) {
-      this.#files.make();
+      this.#contention += this.#directCount;
+      if (this.#contention >= (this.#options.createAfter ?? 0)) {
+        this.#files.make();
+      }
     }
   }
 

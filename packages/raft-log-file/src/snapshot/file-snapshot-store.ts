@@ -24,6 +24,7 @@ import {
 } from "./snapshot-options.ts";
 import { FileSnapshotReader } from "./snapshot-reader.ts";
 import { FileSnapshotWriter, snapshotError } from "./snapshot-writer.ts";
+import { backgroundOf } from "../fs/background.ts";
 
 /**
  * Stores a group's snapshots, one directory each. A snapshot is written under a temporary name, synced
@@ -52,7 +53,7 @@ export class FileSnapshotStore implements SnapshotStore {
     this.#location = location;
     this.#directory = snapshotsPath(location.directory);
     this.#options = resolveSnapshotStoreOptions(options);
-    this.#fileSystem = fileSystem;
+    this.#fileSystem = backgroundOf(fileSystem);
   }
 
   /** True once `close` has finished, or `open` has failed. */

@@ -1,0 +1,106 @@
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { NEEDS_LINUX } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, test } from "vitest";
+import { runInBackground } from "../src/fs/thread-pool.ts";
+import { DataDirectory, inspectLog } from "../src/index.ts";
+import { Child } from "./child-process.ts";
+import { openMembers, writeAll } from "./hot-directory.ts";
+import { LogModel } from "./log-model.ts";
+
+const open = (): Promise<DataDirectory> =>
+  DataDirectory.open({ path: scratchDirectory(), clusterId: "c", nodeId: 1 });
+const models = (count: number): LogModel[] => Array.from({ length: count }, () => new LogModel());
+
+test("three busy logs share their syncs by default, and scrubbing and inspection see those entries", async () => {
+  await using data = await open();
+  const members = await openMembers(data, models(3));
+  for (let round = 0; round < 60; round++) {
+    await writeAll(members.slice(0, round < 5 ? 3 : 2), 10);
+  }
+  expect(readdirSync(data.path)).not.toContain("journal-0");
+  while (data.sharedSyncs.flushes < 30) {
+    await writeAll(members, 10);
+  }
+  for (const [i, { log, maker }] of members.entries()) {
+    const scrubbed = await Array.fromAsync(log.scrub?.(1, maker.lastIndex) ?? []);
+    expect(scrubbed).toEqual(maker.records.map((): unknown => expect.any(Number)));
+    expect(await Array.fromAsync(inspectLog(join(data.path, String(i + 1))))).toHaveLength(
+      maker.lastIndex,
+    );
+  }
+});
+
+test("creating, removing, scrubbing and snapshot stores wait for other background work, and flushes do not", async () => {
+  await using data = await open();
+  const members = await openMembers(data, models(1));
+  await writeAll(members, 100);
+  const closed = data.log(2);
+  await closed.open();
+  await closed.close();
+  const held = Promise.withResolvers<void>();
+  for (let i = 0; i < 1000; i++) {
+    void runInBackground(() => held.promise, false);
+  }
+  const finished: string[] = [];
+  const work = Object.entries({
+    create: data.log(3).open(),
+    remove: closed.remove(),
+    scrub: Array.fromAsync(members[0]?.log.scrub?.(1, 1) ?? []),
+    snapshots: data.snapshots(1).open(),
+  }).map(([name, each]) => each.then(() => finished.push(name)));
+  try {
+    // These flushes also start new segments.
+    for (let round = 0; round < 200; round++) {
+      await writeAll(members, 100);
+    }
+    expect(finished).toEqual([]);
+  } finally {
+    held.resolve();
+    await Promise.all(work);
+  }
+});
+
+test("background work leaves a thread free on a slow disk, and widens on a fast one", async ({
+  skip,
+}) => {
+  skip(process.env["UV_THREADPOOL_SIZE"] !== undefined, "needs the default thread pool");
+  const widthOf = async (count: number, sync: () => Promise<void>): Promise<number> => {
+    let [running, most] = [0, 0];
+    const work = async (): Promise<void> => {
+      most = Math.max(most, ++running);
+      await sync();
+      running--;
+    };
+    await Promise.all(Array.from({ length: count }, () => runInBackground(work, true)));
+    return most;
+  };
+  const slow = async (): Promise<void> => {
+    for (
+      const endMs = performance.nodeTiming.idleTime + 5;
+      performance.nodeTiming.idleTime < endMs;
+    ) {
+      await sleep(5);
+    }
+  };
+  expect(await widthOf(1000, () => nextTurn())).toBeGreaterThan(16);
+  await widthOf(1, slow);
+  expect(await widthOf(20, slow)).toBe(3);
+});
+
+test(
+  "a pool that is busy hashing causes one warning, and a stalled disk or a busy event loop causes none",
+  NEEDS_LINUX,
+  async () => {
+    const child = new Child("busy-pool-child.js", [scratchDirectory()]);
+    await child.end();
+    expect(child.lines).toEqual([
+      "stalled disk",
+      "busy event loop",
+      expect.stringMatching(/^StorageWarning: Node's thread pool .* UV_THREADPOOL_SIZE/u),
+      "hashing",
+    ]);
+  },
+);
