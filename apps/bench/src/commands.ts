@@ -33,6 +33,7 @@ import { storeCommand } from "./raft/store-bench.ts";
 import { workersCommand } from "./raft/workers-bench.ts";
 import { isInstalled } from "./peers/peer-servers.ts";
 import { formatComparison } from "./peers/comparison.ts";
+import { compareFailoverCommand } from "./peers/compare-failover.ts";
 
 /** Adds the `bench` command and its workloads to a program. */
 export function registerBenchCommands(program: Command): void {
@@ -82,7 +83,6 @@ function raftCommand(): Workload {
 function kvCommand(): Workload {
   return common("kv", "benchmark writes and reads of the config center through its client", 2000)
     .choice("--op <op>", "operation", ["put", "get", "mixed"])
-    .duration("--warm-up <s>", "warm-up duration; default: half the measurement, up to 2 s")
     .valueSize()
     .count("--keys <n>", "number of distinct keys", 100_000)
     .count("--nodes <n>", "number of server processes to start", 1)
@@ -122,6 +122,7 @@ function compareCommand(): Command {
   return new Command("compare")
     .description("compare dt with another system in the same run")
     .addCommand(etcd)
+    .addCommand(compareFailoverCommand())
     .addCommand(compareGrpcCommand())
     .addCommand(compareNatsCommand())
     .addCommand(compareRedisCommand())
@@ -170,6 +171,7 @@ function recordCommand(): Workload {
     .requiredOption("--out <path>", "directory for the JSON files")
     .count("--rounds <n>", "number of runs per workload", 3)
     .duration("--seconds <s>", "duration of each measurement", 10)
+    .warmUp()
     .option("--only <text>", "run only workloads whose name contains this text", "")
     .action(async (options: RecordOptions) => {
       await recordResults(options);

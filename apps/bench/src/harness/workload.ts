@@ -49,6 +49,13 @@ export class Workload extends Command {
     return this.option(`--${of}-size <bytes>`, description, parse, 256);
   }
 
+  warmUp(): this {
+    return this.duration(
+      "--warm-up <s>",
+      "duration of the load before the measurement; default: brief or none",
+    );
+  }
+
   dir(): this {
     return this.option("--dir <path>", "data directory; use a real disk", tmpdir());
   }
@@ -94,6 +101,7 @@ export function common(name: string, description: string, inFlight: number | str
     typeof inFlight === "number" ? ["", inFlight] : [`; default: ${inFlight}`];
   return new Workload(name, description)
     .duration("--seconds <s>", "duration of the measurement", 10)
+    .warmUp()
     .count("--in-flight <n>", `number of operations in flight${note}`, byDefault)
     .dir()
     .nodeFlags()

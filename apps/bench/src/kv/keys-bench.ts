@@ -6,12 +6,12 @@ import { describeEnvironment } from "../harness/environment.ts";
 import { KvTarget } from "../kv-target.ts";
 import { largestMemory, processorSeconds, largestMiB } from "../harness/process-usage.ts";
 import { common, type Workload } from "../harness/workload.ts";
-import { timing } from "../harness/rounds.ts";
+import { timing, type WarmUp } from "../harness/rounds.ts";
 import { figuresOf, type Report } from "../harness/report.ts";
 import { rounded } from "../harness/statistics.ts";
 import type { LoadOptions } from "../loads/load.ts";
 
-interface KeysBenchOptions extends LoadOptions {
+interface KeysBenchOptions extends WarmUp, LoadOptions {
   readonly keys: number;
   /** Seconds of writing before the snapshot. */
   readonly seconds: number;
@@ -32,9 +32,9 @@ async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
   const loadMs = performance.now() - startMs;
   // Sample now, because later writes add history and a snapshot retains overwritten records.
   const loadedBytes = largestMemory(target.pids);
-  const calm = await write(target.kv, options, seconds);
+  const calm = await write(target.kv, options);
   let snapshotMs = 0;
-  const busy = await write(target.kv, options, 0, async () => {
+  const busy = await write(target.kv, { ...options, seconds: 0, warmUp: 0 }, async () => {
     const beganMs = performance.now();
     await Promise.all(
       target.raft
@@ -90,15 +90,14 @@ async function fill(kv: KvClient, { keys, valueSize }: KeysBenchOptions): Promis
 /** Writes to keys across the whole tree for `seconds`, and at least until `meanwhile` completes. */
 function write(
   kv: KvClient,
-  { keys, valueSize, inFlight }: KeysBenchOptions,
-  seconds: number,
+  { keys, valueSize, inFlight, seconds, warmUp }: KeysBenchOptions,
   meanwhile: () => Promise<void> = () => Promise.resolve(),
 ): Promise<LoopResult> {
   const value = Buffer.alloc(valueSize, "w");
   let count = 0;
   return runClosedLoop(() => kv.put(keyName((count++ * STRIDE) % keys), value), {
     inFlight,
-    ...timing(seconds),
+    ...timing({ seconds, warmUp }),
     meanwhile,
   });
 }

@@ -9,7 +9,7 @@ import { compareLogs } from "./log-comparison.ts";
 import { changeMembers, type MemberChangeOptions } from "./member-changes.ts";
 import { MachineShare } from "../harness/process-usage.ts";
 import { WriteLedger } from "./write-ledger.ts";
-import { warmUpMs } from "../harness/rounds.ts";
+import { timing } from "../harness/rounds.ts";
 import { pause, poll } from "../harness/wait.ts";
 import { figuresOf, type Report, type Scalar, type CheckedReport } from "../harness/report.ts";
 import { rounded } from "../harness/statistics.ts";
@@ -63,7 +63,7 @@ async function measure(
   const hasChanges = options.transfers > 0 || options.replaceMembers;
   const result = await runClosedLoop(load.operation(options.op), {
     inFlight: options.inFlight,
-    warmUpMs: warmUpOf(options),
+    warmUpMs: timing(options).warmUpMs,
     measureMs: options.seconds * 1000,
     onError: (error) => {
       firstError ||= error instanceof Error ? error.message : "not an error object";
@@ -152,7 +152,7 @@ async function killLeaderLater(
   if (options.killLeaderAfter === 0 || cluster === null) {
     return null;
   }
-  await pause(warmUpOf(options) + options.killLeaderAfter * 1000);
+  await pause(timing(options).warmUpMs + options.killLeaderAfter * 1000);
   const leader = await poll<ClusterNode>(
     Infinity,
     50,
@@ -162,8 +162,4 @@ async function killLeaderLater(
   await pause(DOWNTIME_MS);
   await leader.start();
   return leader;
-}
-
-function warmUpOf({ warmUp, seconds }: KvBenchOptions): number {
-  return warmUp === undefined ? warmUpMs(seconds) : warmUp * 1000;
 }

@@ -6,7 +6,7 @@ import { KvLoad } from "./kv-load.ts";
 import { KvTarget } from "../kv-target.ts";
 import { median, medianRun, sum, rounded } from "../harness/statistics.ts";
 import { ProcessorShare } from "../harness/process-usage.ts";
-import { runRounds } from "../harness/rounds.ts";
+import { runRounds, warmUpMs } from "../harness/rounds.ts";
 import { figuresOf } from "../harness/report.ts";
 
 interface MetricsOptions extends LoadOptions {
@@ -50,7 +50,7 @@ export function metricsCommand(): Workload {
           let cores: number | null = null;
           const result = await runClosedLoop(load.operation("put"), {
             inFlight,
-            warmUpMs: WARM_UP_MS,
+            warmUpMs: warmUpMs(options, WARM_UP_MS),
             measureMs: seconds * 1000,
             onMeasure: () => (servers = new ProcessorShare(pids)),
             onEnd: () => (cores = servers?.cores() ?? null),

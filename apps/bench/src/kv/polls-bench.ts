@@ -8,8 +8,9 @@ import { createScratch } from "../harness/scratch.ts";
 import { pause, poll } from "../harness/wait.ts";
 import { Workload } from "../harness/workload.ts";
 import { CappedCluster, HOST, type CappedClusterOptions } from "../overload/capped-cluster.ts";
+import { warmUpWith, type WarmUp } from "../harness/rounds.ts";
 
-interface PollsOptions extends CappedClusterOptions {
+interface PollsOptions extends WarmUp, CappedClusterOptions {
   readonly instances: number;
   readonly keys: number;
   readonly rounds: number;
@@ -80,12 +81,17 @@ export async function runPollsBench(options: PollsOptions): Promise<Report> {
     }
   }
   await confirmed();
+  let published = 0;
+  const deliver = async (): Promise<void> => {
+    await publish(++published);
+    await when("the release", () => received >= instances * (published + 1), 10);
+  };
+  await warmUpWith(options, 0, () => deliver().then(confirmed));
   for (let round = 1; round <= rounds; round++) {
     await pause(1000);
     const before = processorSeconds(cluster.pids) ?? 0;
     startMs = performance.now();
-    await publish(round);
-    await when("the release", () => received >= instances * (round + 1), 10);
+    await deliver();
     cpuSeconds = Math.max(cpuSeconds, (processorSeconds(cluster.pids) ?? 0) - before);
     deliverMs += performance.now() - startMs;
     await confirmed();
@@ -147,6 +153,7 @@ export function pollsCommand(): Workload {
     .count("--memory-mib <n>", "memory of each server process", 1024)
     .dir()
     .nodeFlags()
+    .warmUp()
     .output()
     .runs(runPollsBench);
 }

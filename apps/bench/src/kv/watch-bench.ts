@@ -6,7 +6,7 @@ import { KvTarget } from "../kv-target.ts";
 import { largestMiB } from "../harness/process-usage.ts";
 import type { Report } from "../harness/report.ts";
 import { Workload } from "../harness/workload.ts";
-import { warmUpMs } from "../harness/rounds.ts";
+import { timing } from "../harness/rounds.ts";
 import { pause, poll } from "../harness/wait.ts";
 import type { LoadOptions } from "../loads/load.ts";
 
@@ -66,7 +66,7 @@ async function runWatchBench(options: WatchBenchOptions): Promise<Report> {
     );
     return [puts, errors];
   };
-  await measure(warmUpMs(seconds) / 1000);
+  await measure(timing(options).warmUpMs / 1000);
   const [puts, errors] = await measure(seconds);
   const { p50Us: putP50Us, p99Us: putP99Us } = puts.percentiles();
   return {
@@ -126,6 +126,7 @@ export function watchCommand(): Workload {
     .valueSize()
     .natural("--idle <n>", "number of additional watches on keys that are never written")
     .dir()
+    .warmUp()
     .output()
     .runs(runWatchBench);
 }

@@ -7,6 +7,7 @@ import { LatencyHistogram } from "../harness/histogram.ts";
 import { MachineShare } from "../harness/process-usage.ts";
 import { runBuildStep } from "../suites/other-build.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
+import { warmUpMs } from "../harness/rounds.ts";
 
 const SOURCES = fileURLToPath(new URL("../../../clients", import.meta.url));
 
@@ -37,11 +38,11 @@ export async function runClient(
   program: string,
   target: readonly string[],
   pids: readonly number[],
-  { inFlight, valueSize, seconds }: LoadOptions,
+  { inFlight, valueSize, seconds, warmUp }: LoadOptions,
 ): Promise<LoadResult> {
   // These clients need longer than dt's to connect and to find all leaders.
-  const warmUpMs = Math.min(3000, seconds * 1000);
-  const numbers = [inFlight, valueSize, warmUpMs, seconds * 1000].map((n) => n.toFixed(0));
+  const beforeMs = warmUpMs({ warmUp }, Math.min(3000, seconds * 1000));
+  const numbers = [inFlight, valueSize, beforeMs, seconds * 1000].map((n) => n.toFixed(0));
   const child = spawn(program, [...target, ...numbers], { stdio: ["ignore", "pipe", "inherit"] });
   const closed = once(child, "close");
   const histogram = new LatencyHistogram();

@@ -7,11 +7,11 @@ import type * as Prepare from "@dt/server/prepare";
 import { runClosedLoop, type Operation } from "../harness/closed-loop.ts";
 import { MachineShare } from "../harness/process-usage.ts";
 import { figuresOf, type Figures, type Scalar } from "../harness/report.ts";
-import { timing } from "../harness/rounds.ts";
+import { timing, type Timed, type WarmUp } from "../harness/rounds.ts";
 import { KvTarget } from "../kv-target.ts";
 import { buildOther } from "../suites/other-build.ts";
 
-export interface LoadOptions {
+export interface LoadOptions extends WarmUp {
   readonly nodes: number;
   readonly inFlight: number;
   readonly seconds: number;
@@ -56,14 +56,14 @@ async function serversOf(commit: string, options: LoadOptions): Promise<Partial<
 /** Runs a closed loop, and adds the CPU and memory usage of the servers. */
 export async function measureLoad(
   pids: readonly number[],
-  { inFlight, seconds }: Pick<LoadOptions, "inFlight" | "seconds">,
+  options: Timed & { readonly inFlight: number },
   operation: Operation,
 ): Promise<LoadResult> {
   let share = new MachineShare(pids);
   let extra: LoadResult["extra"] = {};
   const result = await runClosedLoop(operation, {
-    inFlight,
-    ...timing(seconds),
+    inFlight: options.inFlight,
+    ...timing(options),
     onMeasure: () => void (share = new MachineShare(pids)),
     onEnd: () => void (extra = share.toExtra()),
   });

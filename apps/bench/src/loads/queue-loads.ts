@@ -11,6 +11,7 @@ import { pause } from "../harness/wait.ts";
 import type { KvTarget } from "../kv-target.ts";
 import { buildClient, runClient } from "./foreign-client.ts";
 import { measureLoad, startServers, type LoadOptions, type LoadResult } from "./load.ts";
+import { warmUpWith } from "../harness/rounds.ts";
 
 export interface QueueLoadOptions extends LoadOptions {
   readonly partitions: number;
@@ -82,16 +83,22 @@ export async function footprintLoad(options: QueueLoadOptions): Promise<LoadResu
   await using producer = new MqClient(target.raft).producer();
   const value = randomBytes(valueSize);
   const rounds = Math.ceil((seconds * 1000) / FOOTPRINT_ROUND_MS);
-  const startMs = performance.now();
-  for (let round = 0; round < rounds; round++) {
+  let sent = 0;
+  const sendRound = async (): Promise<void> => {
+    sent += partitions;
     const sends = Array.from({ length: partitions }, (_, partition) =>
       producer.send(TOPIC, { partition, value }),
     );
     await Promise.all([...sends, pause(FOOTPRINT_ROUND_MS)]);
+  };
+  await warmUpWith(options, 0, sendRound);
+  const startMs = performance.now();
+  for (let round = 0; round < rounds; round++) {
+    await sendRound();
   }
   const opsPerSec = Math.round((rounds * partitions * 1000) / (performance.now() - startMs));
   const addedBytes = sum(target.dataDirectories, diskBytes) - emptyBytes;
-  const diskRatio = rounded(addedBytes / (rounds * partitions * valueSize * Math.min(nodes, 3)));
+  const diskRatio = rounded(addedBytes / (sent * valueSize * Math.min(nodes, 3)));
   return {
     ...throughputOnly(opsPerSec),
     extra: { diskMiB: Math.round(addedBytes / 2 ** 20), diskRatio },

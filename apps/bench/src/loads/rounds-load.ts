@@ -12,6 +12,7 @@ import { NatsTarget } from "../peers/nats-target.ts";
 import { buildOther } from "../suites/other-build.ts";
 import { measureLoad, startServers, type LoadResult } from "./load.ts";
 import { createTopic, TOPIC, type QueueLoadOptions } from "./queue-loads.ts";
+import { warmUpWith } from "../harness/rounds.ts";
 
 interface RoundsOptions extends QueueLoadOptions {
   readonly counts?: boolean;
@@ -40,19 +41,18 @@ export async function roundsLoad(options: RoundsOptions): Promise<LoadResult> {
   let sent = 0;
   const send = (partition: number): Promise<unknown> =>
     producer.send(TOPIC, { partition, value }).then(() => sent++);
-  const warmUp = Math.ceil((WARM_UP_ROUNDS * options.seconds) / partitions);
+  const rounds = Math.ceil((WARM_UP_ROUNDS * options.seconds) / partitions);
   await Promise.all(
-    Array.from({ length: partitions }, async (_, partition) => {
-      for (let round = 0; round < warmUp; round++) {
-        await send(partition);
-      }
-    }),
+    Array.from({ length: partitions }, (_, partition) =>
+      warmUpWith(options, rounds, () => send(partition)),
+    ),
   );
   const counting =
     options.counts === true
       ? count(target.pids, file, options.seconds, () => sent)
       : Promise.resolve({});
-  const [result, counts] = await Promise.all([measureLoad(target.pids, load, send), counting]);
+  const warm = options.warmUp === undefined ? load : { ...load, warmUp: 0 };
+  const [result, counts] = await Promise.all([measureLoad(target.pids, warm, send), counting]);
   return withCpu({ ...result, extra: { ...result.extra, ...counts } });
 }
 

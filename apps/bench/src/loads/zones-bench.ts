@@ -65,7 +65,7 @@ async function runZonesBench(options: ZonesOptions): Promise<Record<string, numb
     meanwhile: () => Promise<void> = async () => {},
   ): Promise<LoopResult> =>
     runClosedLoop(operation, {
-      ...timing(options.seconds),
+      ...timing(options),
       inFlight,
       meanwhile,
       onError: () => void errors++,

@@ -7,8 +7,9 @@ import { median, sum, rounded } from "../harness/statistics.ts";
 import { PlainDisk, type PlainWrites } from "./plain-disk.ts";
 import type { Report } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
+import { warmUpWith, type WarmUp } from "../harness/rounds.ts";
 
-export interface LogBenchOptions extends AppendOptions {
+export interface LogBenchOptions extends WarmUp, AppendOptions {
   /** The duration of the appends. Each plain disk loop runs equally long. */
   readonly seconds: number;
   readonly directory: string;
@@ -58,7 +59,7 @@ export async function runLogBench(options: LogBenchOptions): Promise<Report> {
         makeUs: appends.makeOnly(sliceMs / 4),
       };
     };
-    await round(null);
+    await warmUpWith(options, 1, () => round(null));
     const rounds: Round[] = [];
     while (rounds.length * sliceMs < options.seconds * 1000) {
       rounds.push(await round(latencies));

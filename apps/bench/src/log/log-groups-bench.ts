@@ -7,6 +7,7 @@ import type { LogBenchOptions } from "./log-bench.ts";
 import { median, sum, rounded } from "../harness/statistics.ts";
 import type { Report } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
+import { warmUpWith } from "../harness/rounds.ts";
 
 export interface LogGroupsOptions extends LogBenchOptions {
   readonly groups: number;
@@ -39,8 +40,8 @@ export async function runLogGroupsBench(options: LogGroupsOptions): Promise<Repo
   const many = await Side.open(join(scratch.path, "many"), options, groups);
   const sliceMs = Math.min(SLICE_MS, seconds * 1000);
   const slices = Math.max(1, Math.round((rounds * seconds * 1000) / sliceMs));
-  await one.run(sliceMs, null);
-  await many.run(sliceMs, null);
+  await warmUpWith(options, 1, () => one.run(sliceMs, null));
+  await warmUpWith(options, 1, () => many.run(sliceMs, null));
   for (let done = 0; done < slices; done++) {
     await one.run(sliceMs, one.latencies);
     await many.run(sliceMs, many.latencies);

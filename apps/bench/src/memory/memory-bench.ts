@@ -8,6 +8,7 @@ import { KvTarget } from "../kv-target.ts";
 import { KvLoad } from "../kv/kv-load.ts";
 import type { LoadOptions } from "../loads/load.ts";
 import type { ProcessMemory } from "./memory-probe.ts";
+import { warmUpMs } from "../harness/rounds.ts";
 
 export interface MemoryBenchOptions extends LoadOptions {
   readonly keys: number;
@@ -34,7 +35,11 @@ export async function runMemoryBench(options: MemoryBenchOptions): Promise<Memor
   await using target = await KvTarget.open({ ...options, nodeFlags, http: true });
   const write = async (inFlight: number): Promise<void> => {
     const put = new KvLoad(target.kv, keys, inFlight, valueSize).operation("put");
-    await runClosedLoop(put, { inFlight, warmUpMs: 0, measureMs: seconds * 1000 });
+    await runClosedLoop(put, {
+      inFlight,
+      warmUpMs: warmUpMs(options, 0),
+      measureMs: seconds * 1000,
+    });
   };
   await pause(options.rest * 1000);
   const idle = await sample(target, file);

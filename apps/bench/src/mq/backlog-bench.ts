@@ -71,7 +71,7 @@ export async function runBacklogBench(options: BacklogBenchOptions): Promise<Rep
     await runJob();
     const firstJobMs = Math.round(performance.now() - filledMs);
     const share = new MachineShare(target.pids);
-    const figures = await runOpenLoop(runJob, { ...timing(seconds), opsPerSec: rate });
+    const figures = await runOpenLoop(runJob, { ...timing(options), opsPerSec: rate });
     return {
       workload: "mq backlog",
       config: { by, jobs, jobMs, rate, inFlight, messageSize, seconds, nodes },

@@ -4,14 +4,14 @@ import { describeEnvironment } from "../harness/environment.ts";
 import { runOpenLoop } from "../harness/open-loop.ts";
 import { MachineShare, largestMiB } from "../harness/process-usage.ts";
 import type { Report } from "../harness/report.ts";
-import { timing } from "../harness/rounds.ts";
+import { timing, type WarmUp } from "../harness/rounds.ts";
 import { KvTarget } from "../kv-target.ts";
 import { TOPIC } from "./mq-load.ts";
 
 const DAY_MS = 86_400_000;
 const BATCH = 2000;
 
-export interface DelayedBenchOptions {
+export interface DelayedBenchOptions extends WarmUp {
   /** The number of delayed jobs. */
   readonly jobs: number;
   /** Jobs without a delay per second. */
@@ -60,7 +60,7 @@ export async function runDelayedBench(options: DelayedBenchOptions): Promise<Rep
     await runJob();
     const firstJobMs = Math.round(performance.now() - filledMs);
     const share = new MachineShare(target.pids);
-    const figures = await runOpenLoop(runJob, { ...timing(seconds), opsPerSec: rate });
+    const figures = await runOpenLoop(runJob, { ...timing(options), opsPerSec: rate });
     const [queue] = await mq.describeQueues(TOPIC);
     return {
       workload: "mq delayed",

@@ -5,7 +5,7 @@ import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
 import { MqLoad, TOPIC } from "./mq-load.ts";
 import { MachineShare } from "../harness/process-usage.ts";
 import { runOpenLoop } from "../harness/open-loop.ts";
-import { warmUpMs } from "../harness/rounds.ts";
+import { timing, warmUpWith, type WarmUp } from "../harness/rounds.ts";
 import {
   figuresOf,
   throughputOnly,
@@ -21,7 +21,7 @@ import {
 export const MQ_OPERATIONS = ["produce", "send", "consume", "work"] as const;
 export type MqOperation = (typeof MQ_OPERATIONS)[number];
 
-export interface MqBenchOptions extends KvTargetOptions {
+export interface MqBenchOptions extends WarmUp, KvTargetOptions {
   readonly op: MqOperation;
   readonly messageSize: number;
   /** Messages per batch. */
@@ -71,20 +71,20 @@ export async function runMqBench(options: MqBenchOptions): Promise<Report> {
 
 async function measure(
   load: MqLoad,
-  { op, batch, inFlight, rate, messages, seconds }: MqBenchOptions,
+  { op, batch, inFlight, rate, messages, seconds, warmUp }: MqBenchOptions,
   onMeasure: () => void,
   onEnd: () => void,
 ): Promise<Figures> {
-  const measureMs = seconds * 1000;
+  const { warmUpMs, measureMs } = timing({ seconds, warmUp });
   if (op === "consume") {
     await load.fill(Math.ceil(messages / batch));
-    const opsPerSec = await load.consume(warmUpMs(seconds), measureMs, onMeasure);
+    const opsPerSec = await load.consume(warmUpMs, measureMs, onMeasure);
     onEnd();
     return throughputOnly(opsPerSec);
   }
   if (op === "work") {
     await load.fill(Math.ceil(messages / batch));
-    await load.workOnce(messages, inFlight);
+    await warmUpWith({ warmUp }, 1, () => load.workOnce(messages, inFlight));
     onMeasure();
     const startMs = performance.now();
     await load.workOnce(messages, inFlight);
@@ -94,7 +94,7 @@ async function measure(
   }
   const operation = op === "produce" ? load.sendBatch : load.send;
   const count = op === "produce" ? batch : 1;
-  const times = { warmUpMs: warmUpMs(seconds), measureMs, onMeasure, onEnd };
+  const times = { warmUpMs, measureMs, onMeasure, onEnd };
   const result = await (rate > 0
     ? runOpenLoop(operation, { ...times, opsPerSec: rate / count })
     : runClosedLoop(operation, { ...times, inFlight }));

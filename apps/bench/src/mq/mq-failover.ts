@@ -5,8 +5,9 @@ import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
 import { median } from "../harness/statistics.ts";
 import { MqLoad, TOPIC } from "./mq-load.ts";
 import { pause, poll } from "../harness/wait.ts";
+import { warmUpWith, type WarmUp } from "../harness/rounds.ts";
 
-export interface MqFailoverOptions extends KvTargetOptions {
+export interface MqFailoverOptions extends WarmUp, KvTargetOptions {
   readonly replicas: number;
   readonly rounds: number;
   readonly messageSize: number;
@@ -43,6 +44,7 @@ export async function runMqFailover(options: MqFailoverOptions): Promise<MqFailo
   const { groups } = await topics.create({ name: TOPIC, replicas });
   const [groupId = 0] = groups;
   const load = new MqLoad(target.raft, messageSize, 1);
+  await warmUpWith(options, 0, () => load.send(0));
   const pausesMs: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const leaderId = await waitUntilHealthy(target, groupId);

@@ -11,6 +11,9 @@ const OPS_PER_SEC = 100;
 /** Leaves time for a put or a send to fail with its own error first. */
 const DELIVERY_TIMEOUT_MS = 35_000;
 
+/** Continues after a warm-up, whose messages the consumer reads again. */
+let nextId = 0;
+
 /**
  * Runs a well-behaved client with default options. It alternates between a put, a get, a send, a put
  * that is timed until its watch event, and a send that is timed until it is consumed.
@@ -60,10 +63,9 @@ export async function runGoodClient(
       yield* operations;
     }
   })();
-  let id = 0;
   const operation = async (): Promise<void> => {
     const [name, run] = schedule.next().value;
-    await run(String(id++)).catch((error: unknown) => {
+    await run(String(nextId++)).catch((error: unknown) => {
       count(errors, `${name} ${codeOf(error)}`);
       throw error;
     });

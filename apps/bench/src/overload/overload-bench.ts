@@ -10,8 +10,9 @@ import { GOOD_TOPIC, runGoodClient } from "./good-client.ts";
 import type { HeavyClientOptions } from "./heavy-client.ts";
 import { createTopic, HEAVY_KINDS } from "./heavy-kinds.ts";
 import { formatOutcomes, type Outcomes } from "./outcomes.ts";
+import { warmUpWith, type WarmUp } from "../harness/rounds.ts";
 
-export interface OverloadOptions extends CappedClusterOptions {
+export interface OverloadOptions extends WarmUp, CappedClusterOptions {
   readonly seconds: number;
   /** Sends only this kind. Default: all kinds. */
   readonly only?: string;
@@ -30,6 +31,7 @@ export function overloadCommand(): Workload {
     .addOption(only.choices(Object.keys(HEAVY_KINDS)))
     .dir()
     .nodeFlags()
+    .warmUp()
     .output()
     .runs(runOverloadBench);
 }
@@ -41,6 +43,7 @@ export async function runOverloadBench(options: OverloadOptions): Promise<Checke
   await using cluster = await CappedCluster.prepare({ ...options, directory: scratch.path });
   await cluster.start();
   const goodGroups = [CONFIG_GROUP_ID, ...(await createTopic(cluster.raft, GOOD_TOPIC)).groups];
+  await warmUpWith(options, 0, () => runGoodClient(cluster.raft, options.warmUp ?? 0));
   const initialTerms = await cluster.terms();
 
   const kinds = only === undefined ? Object.keys(HEAVY_KINDS) : [only];

@@ -11,13 +11,14 @@ import {
   type Run,
 } from "./comparison.ts";
 import { REDIS_PROGRAM, redisMissing, RedisTarget, redisVersion } from "./redis-target.ts";
+import type { WarmUp } from "../harness/rounds.ts";
 
 /** BullMQ is a development dependency. This keeps it out of the bundle. */
 const require = createRequire(import.meta.url);
 
 const PRIORITIES = ["urgent", "high", "normal", "low"] as const;
 
-export interface CompareBullMqOptions {
+export interface CompareBullMqOptions extends WarmUp {
   readonly messageSize: number;
   /** The jobs that have been sent and have not started. */
   readonly inFlight: number;
@@ -146,7 +147,7 @@ class JobLoad {
     worker: Promise<unknown>,
     send: (jobs: readonly Payload[]) => Promise<unknown>,
   ): Promise<Run> {
-    const { messageSize, batch, inFlight, seconds } = this.#options;
+    const { messageSize, batch, inFlight } = this.#options;
     const text = "x".repeat(messageSize);
     const operation = (slot: number): Promise<unknown> =>
       Promise.all([
@@ -155,7 +156,7 @@ class JobLoad {
       ]);
     const measuring = measureLoop(
       operation,
-      { inFlight: Math.ceil(inFlight / batch), seconds },
+      { ...this.#options, inFlight: Math.ceil(inFlight / batch) },
       pids,
     );
     const run = await Promise.race([measuring, worker.then(() => measuring)]);

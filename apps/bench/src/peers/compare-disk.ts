@@ -2,6 +2,7 @@ import { type CompareNatsOptions, measureOurs } from "./compare-nats.ts";
 import { compareRounds, type Comparison, type Run } from "./comparison.ts";
 import { PlainDisk } from "../log/plain-disk.ts";
 import { createScratch } from "../harness/scratch.ts";
+import { warmUpWith } from "../harness/rounds.ts";
 
 /** The bytes written per sync. */
 const PIECE_BYTES = 1 << 20;
@@ -28,7 +29,12 @@ export function compareWithDisk(options: CompareDiskOptions): Promise<Comparison
     fsync: "fsync",
     rounds,
     ours: () => measureOurs({ ...options, op: "produce", messages: 0, cold: false }),
-    peer: () => writePlainly(options),
+    peer: async () => {
+      await warmUpWith(options, 0, () =>
+        writePlainly({ ...options, seconds: options.warmUp ?? 0 }),
+      );
+      return writePlainly(options);
+    },
   });
 }
 

@@ -16,6 +16,7 @@ import {
   type Run,
 } from "./comparison.ts";
 import { isInstalled, PeerServers } from "./peer-servers.ts";
+import type { WarmUp } from "../harness/rounds.ts";
 
 const PROGRAM = "dqlite-benchmark";
 const NODES = 3;
@@ -25,7 +26,7 @@ const KEY_BYTES = 36;
 /** The errors of the writes that are in flight when dqlite's benchmark ends. */
 const INTERRUPTED = /deadline exceeded|i\/o timeout/u;
 
-interface CompareDqliteOptions {
+interface CompareDqliteOptions extends WarmUp {
   readonly valueSize: number;
   readonly inFlight: number;
   readonly peerInFlight: number;
@@ -95,7 +96,8 @@ class DqliteNodes extends PeerServers {
   static async measure(options: CompareDqliteOptions): Promise<Run> {
     await using nodes = new DqliteNodes(options.directory, "dqlite");
     const { path } = nodes.scratch;
-    const seconds = Math.ceil(options.seconds);
+    const { warmUp = 0 } = options;
+    const seconds = Math.ceil(warmUp + options.seconds);
     const addresses = await freeAddresses();
     const [leader = "", ...followers] = addresses;
     const driver = nodes.spawn(PROGRAM, [
@@ -114,19 +116,21 @@ class DqliteNodes extends PeerServers {
     if (status !== 0) {
       throw new Error(`${PROGRAM} exited with ${status}`);
     }
-    return readResults(join(path, leader, "results"), seconds);
+    return readResults(join(path, leader, "results"), warmUp, seconds - warmUp);
   }
 
   protected disconnect(): void {}
 }
 
-/** Each caller's file has a line for each write: its time, and its latency in milliseconds or its error. */
-function readResults(directory: string, seconds: number): Run {
+/** Each caller's file has a line for each write: its time in nanoseconds, and its latency in milliseconds or its error. */
+function readResults(directory: string, warmUp: number, seconds: number): Run {
   const latencies = new LatencyHistogram();
   let errors = 0;
   for (const name of readdirSync(directory)) {
-    for (const [, outcome = ""] of readFileSync(join(directory, name), "utf8").matchAll(
-      /^\d+ (.+)$/gmu,
+    const writes = [...readFileSync(join(directory, name), "utf8").matchAll(/^(\d+) (.+)$/gmu)];
+    const firstNs = writes.reduce((first, [, ns]) => Math.min(first, Number(ns)), Infinity);
+    for (const [, , outcome = ""] of writes.filter(
+      ([, ns]) => Number(ns) >= firstNs + warmUp * 1e9,
     )) {
       if (Number.isFinite(Number(outcome))) {
         latencies.recordMs(Number(outcome));

@@ -4,7 +4,7 @@ import { compareRounds, type Comparison, type Run } from "./comparison.ts";
 import { EtcdTarget } from "./etcd-target.ts";
 import { keyCycle, keyNames } from "../kv/key-names.ts";
 import { KvTarget } from "../kv-target.ts";
-import { timing } from "../harness/rounds.ts";
+import { timing, type WarmUp } from "../harness/rounds.ts";
 
 /** Writes that complete when another connection receives their event. Each slot has its own key. */
 class WatchedPuts {
@@ -30,7 +30,7 @@ class WatchedPuts {
 
 const WATCHED_PREFIX = "bench/";
 
-export interface CompareOptions {
+export interface CompareOptions extends WarmUp {
   /** `watch` times each write until another connection receives its event. */
   readonly op: "put" | "watch";
   readonly nodes: number;
@@ -56,7 +56,7 @@ export function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
     put: (key: string) => Promise<unknown>,
   ): Promise<Run> => {
     const operation = op === "put" ? () => put(next()) : await watched(target, put);
-    return runClosedLoop(operation, { inFlight, ...timing(seconds) });
+    return runClosedLoop(operation, { inFlight, ...timing(options) });
   };
   return compareRounds({
     workload: op === "put" ? "kv put" : "kv put until another connection has the event",

@@ -11,6 +11,7 @@ import { MachineShare } from "../harness/process-usage.ts";
 import { execFileSync } from "node:child_process";
 import { createScratch } from "../harness/scratch.ts";
 import { throughputOnly } from "../harness/report.ts";
+import { warmUpWith, type WarmUp } from "../harness/rounds.ts";
 
 export const NATS_OPERATIONS = ["produce", "consume", "work"] as const;
 type NatsOperation = (typeof NATS_OPERATIONS)[number];
@@ -18,7 +19,7 @@ type NatsOperation = (typeof NATS_OPERATIONS)[number];
 /** Jobs in flight per worker. */
 const CONCURRENCY = 1000;
 
-export interface CompareNatsOptions {
+export interface CompareNatsOptions extends WarmUp {
   readonly op: NatsOperation;
   readonly replicas: number;
   readonly messageSize: number;
@@ -98,12 +99,11 @@ async function measureProduce(
 }
 
 async function measureRead(
-  { messages, cold, directory }: CompareNatsOptions,
+  { messages, cold, directory, warmUp }: CompareNatsOptions,
   read: () => Promise<void>,
   pids: readonly number[],
 ): Promise<Run> {
-  // The first pass is a warm-up.
-  await read();
+  await warmUpWith({ warmUp }, 1, read);
   if (cold) {
     makeCold(directory);
   }

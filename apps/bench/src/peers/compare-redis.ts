@@ -9,6 +9,7 @@ import { KvTarget } from "../kv-target.ts";
 import { RedisTarget, REDIS_PROGRAM, redisMissing, redisVersion } from "./redis-target.ts";
 import { prepareLoad, STORE_OPERATIONS, type Store, type StoreOperation } from "./store-load.ts";
 import { common, MissingError, type Workload } from "../harness/workload.ts";
+import type { WarmUp } from "../harness/rounds.ts";
 
 /** Roughly how much Redis reads from one connection between two syncs. */
 const READ_BYTES = 16 * 1024;
@@ -17,7 +18,7 @@ const REQUEST_BYTES = 64;
 /** More connections cost the client more than they save the server. */
 const MAX_CONNECTIONS = 16;
 
-export interface CompareRedisOptions {
+export interface CompareRedisOptions extends WarmUp {
   readonly op: StoreOperation;
   readonly valueSize: number;
   readonly inFlight: number;

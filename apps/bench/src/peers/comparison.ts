@@ -1,6 +1,6 @@
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { alignRows, grouped, type OutputFormat, type Figures } from "../harness/report.ts";
-import { runRounds } from "../harness/rounds.ts";
+import { runRounds, type Timed } from "../harness/rounds.ts";
 import type { Operation } from "../harness/closed-loop.ts";
 import { median, sum, rounded } from "../harness/statistics.ts";
 import { measureLoad } from "../loads/load.ts";
@@ -59,7 +59,7 @@ export async function compareRounds(options: Rounds): Promise<Comparison> {
 /** Runs a closed loop and records how many cores other programs use meanwhile. */
 export async function measureLoop(
   operation: Operation,
-  options: { readonly inFlight: number; readonly seconds: number },
+  options: Timed & { readonly inFlight: number },
   pids: readonly number[],
 ): Promise<Run> {
   const { extra, ...figures } = await measureLoad(pids, options, operation);

@@ -58,6 +58,16 @@ export class EtcdTarget extends PeerServers {
     });
   }
 
+  /** Undefined during an election. */
+  async leaderPid(): Promise<number | undefined> {
+    const metrics = await Promise.all(
+      this.endpoints
+        .split(",")
+        .map(async (address) => (await fetch(`http://${address}/metrics`)).text()),
+    );
+    return this.pids[metrics.findIndex((text) => /^etcd_server_is_leader 1$/mu.test(text))];
+  }
+
   /** Calls `onEvent` with the key of each event below `prefix`. Uses a separate connection from the writes. */
   watch(prefix: string, onEvent: (key: string) => void): Promise<void> {
     const client = new grpc.Client(

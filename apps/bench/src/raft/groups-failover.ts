@@ -2,6 +2,7 @@ import { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { GroupsCluster, type GroupsClusterOptions } from "./groups-cluster.ts";
 import { pause } from "../harness/wait.ts";
+import { warmUpWith, type Timed } from "../harness/rounds.ts";
 
 export interface FailoverReport {
   readonly workload: "many groups, a node killed";
@@ -23,12 +24,15 @@ const LIMIT_TIMEOUTS = 3;
 
 /** Kills the node that leads the most groups while all groups are idle. */
 export async function runGroupsFailover(
-  options: GroupsClusterOptions & { readonly seconds: number },
+  options: GroupsClusterOptions & Timed,
 ): Promise<FailoverReport> {
   const { nodes, groups } = options;
   const limitMs = LIMIT_TIMEOUTS * DEFAULT_GROUP_OPTIONS.electionTimeoutMaxMs;
   await using cluster = await GroupsCluster.start(options);
   await cluster.leaders();
+  await warmUpWith(options, 0, () =>
+    Promise.all(cluster.trees.map((tree) => tree.put("bench/key", ""))),
+  );
   await pause(options.seconds * 1000);
   const before = await cluster.leaders();
   const victim = mostFrequent(before);

@@ -3,8 +3,9 @@ import { addKvCommands, type KvClient, KvStateMachine } from "@dt/kv";
 import type { RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { type LoopResult, type Operation, runClosedLoop } from "../harness/closed-loop.ts";
+import { warmUpMs, type WarmUp } from "../harness/rounds.ts";
 
-export interface PutLoadOptions {
+export interface PutLoadOptions extends WarmUp {
   readonly seconds: number;
   readonly inFlight: number;
   readonly valueSize: number;
@@ -36,5 +37,9 @@ export function measurePuts(
   const value = randomFillSync(Buffer.alloc(valueSize));
   const put: Operation = (slot) =>
     trees[slot % trees.length]?.put(`bench/key-${slot}`, value) ?? Promise.resolve();
-  return runClosedLoop(put, { inFlight, warmUpMs: WARM_UP_MS, measureMs: seconds * 1000 });
+  return runClosedLoop(put, {
+    inFlight,
+    warmUpMs: warmUpMs(options, WARM_UP_MS),
+    measureMs: seconds * 1000,
+  });
 }

@@ -10,8 +10,9 @@ import {
 import { describeEnvironment } from "../harness/environment.ts";
 import { LatencyHistogram } from "../harness/histogram.ts";
 import type { Report } from "../harness/report.ts";
+import { warmUpMs, type WarmUp } from "../harness/rounds.ts";
 
-export interface RaftBenchOptions {
+export interface RaftBenchOptions extends WarmUp {
   readonly nodes: number;
   readonly size: number;
   readonly inFlight: number;
@@ -40,7 +41,7 @@ export function runRaftBench(options: RaftBenchOptions): Report {
   group.elect();
   const { size, inFlight, seconds } = options;
   const payload = Buffer.alloc(size, 7);
-  group.run(payload, inFlight, seconds * 250, null);
+  group.run(payload, inFlight, warmUpMs(options, seconds * 250), null);
   const histogram = new LatencyHistogram();
   const stepsBefore = group.steps;
   const startMs = performance.now();

@@ -6,8 +6,9 @@ import { processorSeconds } from "../harness/process-usage.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { median, rounded } from "../harness/statistics.ts";
 import { Workload } from "../harness/workload.ts";
+import { warmUpWith, type WarmUp } from "../harness/rounds.ts";
 
-interface LiveBenchOptions {
+interface LiveBenchOptions extends WarmUp {
   readonly subscribers: number;
   readonly inputs: number;
   readonly connections: number;
@@ -34,6 +35,7 @@ export function liveReadsCommand(): Workload {
     .count("--rounds <n>", "number of changes; each changes every result", 20)
     .duration("--seconds <s>", "duration of each idle measurement", 5)
     .dir()
+    .warmUp()
     .output()
     .runs(runLiveBench);
 }
@@ -73,6 +75,7 @@ export async function runLiveBench(options: LiveBenchOptions): Promise<Record<st
   );
   const receive = (): Promise<unknown> => Promise.all(reads.map((each) => each.next()));
   await receive();
+  await warmUpWith(options, 0, () => Promise.all([receive(), writer.advance()]));
   const times: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const received = receive();

@@ -7,7 +7,7 @@ import { connect, type Method, type Service } from "@dt/service";
 import { BenchChild } from "../harness/bench-child.ts";
 import { runClosedLoop } from "../harness/closed-loop.ts";
 import { processorSeconds } from "../harness/process-usage.ts";
-import { runRounds, timing } from "../harness/rounds.ts";
+import { runRounds, timing, type WarmUp } from "../harness/rounds.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { median, rounded } from "../harness/statistics.ts";
 import { Workload } from "../harness/workload.ts";
@@ -23,7 +23,7 @@ import {
   writeJson,
 } from "./counters.ts";
 
-interface ServiceBenchOptions {
+interface ServiceBenchOptions extends WarmUp {
   readonly seconds: number;
   readonly rounds: number;
   readonly inFlight: number;
@@ -55,6 +55,7 @@ export function serviceCommand(): Workload {
     .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
     .count("--in-flight <n>", "number of calls in flight", 256)
     .dir()
+    .warmUp()
     .output()
     .runs(runServiceBench);
 }
@@ -99,7 +100,7 @@ export async function runServiceBench(
 async function measure(
   { state, method, nodes, shards }: Load,
   isHandWritten: boolean,
-  { seconds, inFlight, directory }: ServiceBenchOptions,
+  { seconds, warmUp, inFlight, directory }: ServiceBenchOptions,
 ): Promise<{ readonly cpuUs: number; readonly perSecond: number }> {
   using scratch = createScratch(directory);
   await using stack = new AsyncDisposableStack();
@@ -146,7 +147,7 @@ async function measure(
     processorSeconds([process.pid, ...children.map(({ pid }) => pid)]) ?? 0;
   let cpuSeconds = 0;
   const { operations, opsPerSec, errors } = await runClosedLoop(next, {
-    ...timing(seconds),
+    ...timing({ seconds, warmUp }),
     inFlight,
     sampleEvery: 16,
     onMeasure: () => (cpuSeconds -= usedSeconds()),
@@ -159,14 +160,18 @@ async function measure(
 }
 
 /** The same statement in this process, with one synced transaction for each write. */
-function plainWritesPerSecond({ seconds, directory }: ServiceBenchOptions): number {
+function plainWritesPerSecond({ seconds, warmUp = 0, directory }: ServiceBenchOptions): number {
   using scratch = createScratch(directory);
   using db = new DatabaseSync(join(scratch.path, "plain.db"));
   db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; ${TABLE}`);
   const upsert = db.prepare(UPSERT);
-  let count = 0;
-  for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs; count++) {
-    upsert.get(`key ${count % KEYS}`, 1);
-  }
-  return count / seconds;
+  const writeFor = (ms: number): number => {
+    let count = 0;
+    for (const endMs = performance.now() + ms; performance.now() < endMs; count++) {
+      upsert.get(`key ${count % KEYS}`, 1);
+    }
+    return count;
+  };
+  writeFor(warmUp * 1000);
+  return writeFor(seconds * 1000) / seconds;
 }

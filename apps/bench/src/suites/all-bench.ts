@@ -9,10 +9,11 @@ import {
   forEachWorkload,
   knowsOption,
   measure,
+  withTiming,
   type Measured,
 } from "./standard-workloads.ts";
 import { saveMedianRun } from "./record.ts";
-import { runRounds } from "../harness/rounds.ts";
+import { runRounds, type WarmUp } from "../harness/rounds.ts";
 
 /** Medians of the rounds. */
 interface Medians extends Omit<Figures, "maxUs" | "errors"> {
@@ -39,7 +40,7 @@ interface AllReport {
   readonly environment: Environment;
 }
 
-interface AllFlags {
+interface AllFlags extends WarmUp {
   readonly against?: string;
   readonly rounds: number;
   readonly seconds: number;
@@ -57,17 +58,29 @@ export function allCommand(): Workload {
     .duration("--seconds <s>", "duration of each run", 4)
     .option("--only <text>", "run only workloads whose name contains this text", "")
     .option("--out <dir>", "also save the median runs of this build, as record does")
+    .warmUp()
     .output()
     .runs(runAll, format);
 }
 
-async function runAll({ against, rounds, seconds, only, out }: AllFlags): Promise<AllReport> {
+async function runAll({
+  against,
+  rounds,
+  seconds,
+  warmUp,
+  only,
+  out,
+}: AllFlags): Promise<AllReport> {
   const other = against === undefined ? null : await buildOther(against);
   const [, program = ""] = process.argv;
   const benches: Record<string, Bench> = {};
   const ratios: Record<string, number> = {};
   await forEachWorkload(only, async (name, args) => {
-    const command = `${args} --seconds ${seconds}`;
+    const isAlike = warmUp === undefined || other === null || (await canWarmUp(other, args));
+    if (!isAlike) {
+      printProgress(`${name}: the other build has no --warm-up here, so both use the default`);
+    }
+    const command = withTiming(args, { seconds, warmUp: isAlike ? warmUp : undefined });
     const own = { program, command };
     const sides = await measureInTurn(
       own,
@@ -87,6 +100,11 @@ async function runAll({ against, rounds, seconds, only, out }: AllFlags): Promis
   });
   const environment = describeEnvironment("fsync");
   return { against: other?.commit ?? null, ratios, benches, rounds, seconds, environment };
+}
+
+async function canWarmUp({ program }: OtherBuild, args: string): Promise<boolean> {
+  const [workload = ""] = args.split(" ");
+  return workload === "load" || knowsOption(program, workload, "--warm-up");
 }
 
 /** The program and command of one build. */

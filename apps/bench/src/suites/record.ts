@@ -1,12 +1,12 @@
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { grouped } from "../harness/report.ts";
-import { forEachWorkload, measure, type Measured } from "./standard-workloads.ts";
-import { runRounds } from "../harness/rounds.ts";
+import { forEachWorkload, measure, withTiming, type Measured } from "./standard-workloads.ts";
+import { runRounds, type WarmUp } from "../harness/rounds.ts";
 import { printProgress } from "../harness/workload.ts";
 import { medianRun } from "../harness/statistics.ts";
 
-export interface RecordOptions {
+export interface RecordOptions extends WarmUp {
   /** The directory of the JSON files. */
   readonly out: string;
   readonly rounds: number;
@@ -21,10 +21,10 @@ interface Recorded extends Measured {
 
 /** Runs each workload in separate processes and saves the round with the median throughput. */
 export async function recordResults(options: RecordOptions): Promise<void> {
-  const { out: directory, rounds, seconds, only } = options;
+  const { out: directory, rounds, only } = options;
   const [, program = ""] = process.argv;
   await forEachWorkload(only, async (name, text) => {
-    const command = `${text} --seconds ${seconds}`;
+    const command = withTiming(text, options);
     const [runs = []] = await runRounds(rounds, [command], (args) => measure(program, args));
     saveMedianRun(directory, name, command, runs);
     printProgress(`${name}: ${grouped(medianRun(runs).opsPerSec)}/s`);

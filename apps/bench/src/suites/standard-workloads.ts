@@ -3,6 +3,7 @@ import { promisify } from "node:util";
 import { LARGE_HEAP, LARGE_NEW_SPACE } from "@dt/server/prepare";
 import { EXIT_MISSING, printProgress } from "../harness/workload.ts";
 import type { Figures } from "../harness/report.ts";
+import type { Timed } from "../harness/rounds.ts";
 
 const runFile = promisify(execFile);
 
@@ -56,6 +57,11 @@ export interface Measured extends Figures {
   readonly serverMiB?: number | null;
   readonly diskMiB?: number;
   readonly environment: { readonly fsync: string };
+}
+
+/** Adds the durations to the arguments of a workload. */
+export function withTiming(args: string, { seconds, warmUp }: Timed): string {
+  return `${args} --seconds ${seconds}${warmUp === undefined ? "" : ` --warm-up ${warmUp}`}`;
 }
 
 /** Runs `dt bench` in a separate process. `program` is the dt.mjs of a build. */

@@ -5,7 +5,7 @@ import type { KvOperation } from "../kv/kv-load.ts";
 import { median, rounded } from "../harness/statistics.ts";
 import { buildOther } from "./other-build.ts";
 import type { OutputFormat } from "../harness/report.ts";
-import { runRounds } from "../harness/rounds.ts";
+import { runRounds, warmUpMs, type WarmUp } from "../harness/rounds.ts";
 
 /** Turns that let the JIT optimize both sides before the measurement. */
 const WARM_UP_TURNS = 8;
@@ -33,7 +33,7 @@ export interface Turn {
   readonly clientUs: number;
 }
 
-interface TurnsFlags extends TurnsLoad {
+interface TurnsFlags extends WarmUp, TurnsLoad {
   readonly against: string;
   readonly turns: number;
   readonly turnMs: number;
@@ -56,6 +56,7 @@ export function turnsCommand(): Workload {
     .count("--turns <n>", "number of turns per build", 100)
     .count("--turn-ms <ms>", "duration of a turn", 250)
     .dir()
+    .warmUp()
     .output()
     .runs(compareInTurns);
 }
@@ -68,6 +69,7 @@ async function compareInTurns(flags: TurnsFlags): Promise<Readonly<Record<string
     programs.map((program) => ({ ...workload, program, directory, keys: KEYS })),
     turns,
     turnMs,
+    Math.ceil(warmUpMs(flags, WARM_UP_TURNS * turnMs) / turnMs),
   );
   const ratioOf = (value: (turn: Turn) => number): number =>
     rounded(median(ours.map((turn, i) => value(turn) / value(theirs[i] as Turn))), 3);
@@ -87,6 +89,7 @@ export async function takeTurns(
   sides: readonly TurnsSide[],
   turns: number,
   turnMs: number,
+  warmUpTurns: number = WARM_UP_TURNS,
 ): Promise<{ readonly ours: readonly Turn[]; readonly theirs: readonly Turn[] }> {
   await using stack = new AsyncDisposableStack();
   const workers: BenchChild[] = [];
@@ -97,7 +100,7 @@ export async function takeTurns(
     await worker.next();
   }
   const turn = (worker: BenchChild): Promise<Turn> => worker.ask<Turn>(String(turnMs));
-  await runRounds(WARM_UP_TURNS, workers, turn);
+  await runRounds(warmUpTurns, workers, turn);
   const [ours = [], theirs = []] = await runRounds(turns, workers, turn, "alternating");
   return { ours, theirs };
 }

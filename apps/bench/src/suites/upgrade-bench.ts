@@ -16,8 +16,9 @@ import { buildOther } from "./other-build.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { pause, poll } from "../harness/wait.ts";
 import { figuresOf, type CheckedReport } from "../harness/report.ts";
+import { warmUpMs, type WarmUp } from "../harness/rounds.ts";
 
-export interface UpgradeOptions {
+export interface UpgradeOptions extends WarmUp {
   readonly nodes: number;
   readonly directory: string;
   readonly inFlight: number;
@@ -86,7 +87,7 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Check
   const put: Operation = (slot) => (puts[slot % groups] as Operation)(Math.floor(slot / groups));
   const result = await runClosedLoop(put, {
     inFlight: slots * groups,
-    warmUpMs: WARM_UP_MS,
+    warmUpMs: warmUpMs(options, WARM_UP_MS),
     measureMs: 0,
     onError: (error) => void problems.push(String(error)),
     meanwhile: async () => {
@@ -167,6 +168,7 @@ export function upgradeCommand(): Workload {
     .count("--in-flight <n>", "number of writes in flight", 200)
     .valueSize()
     .dir()
+    .warmUp()
     .output()
     .runs(async (options: UpgradeOptions) => {
       const { program: from } = await buildOther(options.from);

@@ -5,9 +5,9 @@ import type {} from "./echo-caller.ts";
 import type { EchoClientOptions, EchoProtocol, EchoResult } from "./echo-client.ts";
 import { generate } from "selfsigned";
 import { peakMiB } from "../../harness/process-usage.ts";
-import { timing } from "../../harness/rounds.ts";
+import { timing, type WarmUp } from "../../harness/rounds.ts";
 
-export interface EchoRunOptions {
+export interface EchoRunOptions extends WarmUp {
   readonly size: number;
   readonly inFlight: number;
   readonly seconds: number;
@@ -32,7 +32,7 @@ export async function runEcho(
   protocol: EchoProtocol,
   options: EchoRunOptions,
 ): Promise<EchoResult & { readonly serverMiB: number | null }> {
-  const { groups, seconds, size, inFlight, tls } = options;
+  const { groups, size, inFlight, tls } = options;
   const nodeFlags = [LARGE_NEW_SPACE, ...options.nodeFlags];
   const serverOptions: EchoServerOptions = { groups, tls };
 
@@ -44,7 +44,7 @@ export async function runEcho(
     size,
     inFlight,
     groups,
-    ...timing(seconds),
+    ...timing(options),
     timeoutMs: ECHO_TIMEOUT_MS,
     ca: tls?.cert,
   };
