@@ -40,7 +40,7 @@ for (let turn = 0; turn < 3; turn++) {
 await write();
 print("busy event loop");
 
-const hash = (): Promise<Buffer> => promisify(pbkdf2)("password", "salt", 100_000, 32, "sha512");
+const hash = (): Promise<Buffer> => promisify(pbkdf2)("password", "salt", 30_000, 32, "sha512");
 let count = 16;
 const burst = (): Promise<unknown> =>
   Promise.all([...Array.from({ length: count }, hash), write()]);

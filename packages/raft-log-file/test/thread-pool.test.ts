@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { NEEDS_LINUX } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
@@ -12,6 +13,8 @@ import { LogModel } from "./log-model.ts";
 
 const open = (): Promise<DataDirectory> =>
   DataDirectory.open({ path: scratchDirectory(), clusterId: "c", nodeId: 1 });
+const all = (items: AsyncIterable<unknown> | never[]): Promise<unknown[]> =>
+  Readable.from(items).toArray();
 const models = (count: number): LogModel[] => Array.from({ length: count }, () => new LogModel());
 
 test("three busy logs share their syncs by default, and scrubbing and inspection see those entries", async () => {
@@ -25,11 +28,9 @@ test("three busy logs share their syncs by default, and scrubbing and inspection
     await writeAll(members, 10);
   }
   for (const [i, { log, maker }] of members.entries()) {
-    const scrubbed = await Array.fromAsync(log.scrub?.(1, maker.lastIndex) ?? []);
+    const scrubbed = await all(log.scrub?.(1, maker.lastIndex) ?? []);
     expect(scrubbed).toEqual(maker.records.map((): unknown => expect.any(Number)));
-    expect(await Array.fromAsync(inspectLog(join(data.path, String(i + 1))))).toHaveLength(
-      maker.lastIndex,
-    );
+    expect(await all(inspectLog(join(data.path, String(i + 1))))).toHaveLength(maker.lastIndex);
   }
 });
 
@@ -48,7 +49,7 @@ test("creating, removing, scrubbing and snapshot stores wait for other backgroun
   const work = Object.entries({
     create: data.log(3).open(),
     remove: closed.remove(),
-    scrub: Array.fromAsync(members[0]?.log.scrub?.(1, 1) ?? []),
+    scrub: all(members[0]?.log.scrub?.(1, 1) ?? []),
     snapshots: data.snapshots(1).open(),
   }).map(([name, each]) => each.then(() => finished.push(name)));
   try {
