@@ -51,6 +51,22 @@ describe("G3 groups that write in one turn", () => {
     await data.close();
   });
 
+  test("share larger flushes only if there are more of them", async () => {
+    const { data, members } = await hotDirectory(40, { ...ROOMY, sizeFactor: 8 });
+    const sharedOf = async (count: number, bytes: number): Promise<number> => {
+      let before = 0;
+      for (let round = 0; round < 30; round++) {
+        before = round === 20 ? data.sharedSyncs.flushes : before;
+        await writeAll(members.slice(0, count), bytes);
+      }
+      return data.sharedSyncs.flushes - before;
+    };
+    expect(await sharedOf(10, 1000)).toBe(0);
+    expect(await sharedOf(40, 1000)).toBeGreaterThan(0);
+    expect(await sharedOf(10, 10)).toBeGreaterThan(0);
+    await data.close();
+  });
+
   test("keep sharing through a few turns with a single writer, but not through many", async () => {
     const { data, members } = await hotDirectory(40, { ...ROOMY, smallWaves: 32 });
     const sharedOf = async (rounds: number, count: number): Promise<number> => {

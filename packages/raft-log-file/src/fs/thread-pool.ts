@@ -33,8 +33,9 @@ export function runInBackground<T>(work: () => Promise<T>, isSync: boolean): Pro
 
 const PROBE_DELAY_MS = 250;
 const BUSY_MS = 500;
-/** The share of a core that shows that other threads were computing. */
-const BUSY_CORES = 0.2;
+/** Other threads were computing if they used this much CPU time, and this share of a core. */
+const BUSY_CPU_MS = 200;
+const BUSY_CORES = 0.05;
 
 /** Stays true after the warning. */
 let isWatching = false;
@@ -57,7 +58,7 @@ function probe(): void {
   randomBytes(1, () => {
     const { idle, active } = performance.eventLoopUtilization(loopBefore);
     const otherThreadsMs = process.cpuUsage(cpuBefore).user / 1000 - active;
-    if (idle < BUSY_MS || otherThreadsMs < BUSY_CORES * idle) {
+    if (idle < BUSY_MS || otherThreadsMs < Math.max(BUSY_CPU_MS, BUSY_CORES * idle)) {
       isWatching = false;
       return;
     }

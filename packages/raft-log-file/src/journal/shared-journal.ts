@@ -1,6 +1,6 @@
 // Hot path: per flush. Bench: dt bench log --groups 100. No promises.
 //
-// When 3 or more flushes are being synced at the same time, flushes of up to 64 KiB go to the journal. Sharing ends after
+// When 3 small or 16 larger flushes are being synced at once, flushes of up to 64 KiB go to the journal. Sharing ends after
 // 32 smaller batches in a row. Each log writes its journaled flushes to its segment in chunks of up to 128 KiB.
 //
 // Costs:
@@ -36,6 +36,11 @@ export interface SharedJournalOptions {
    */
   readonly createAfter?: number;
   /**
+   * Sharing n flushes also needs an average size of at most n² times this. For a few large flushes,
+   * the second write costs more than their own syncs. Default: no such condition.
+   */
+  readonly sizeFactor?: number;
+  /**
    * How many smaller batches still use the journal after a large one. Default: none. Under load, small batches occur
    * between large ones, and leaving the journal would make every log write out its tail buffer separately.
    */
@@ -49,6 +54,7 @@ export interface SharedJournalOptions {
 const DEFAULT_JOURNAL_OPTIONS: SharedJournalOptions = {
   hotFlushes: 3,
   createAfter: 128,
+  sizeFactor: 256,
   smallWaves: 32,
   fileBytes: 32 << 20,
   initialFileBytes: 4 << 20,
@@ -78,6 +84,8 @@ export class SharedJournal implements FlushJournal {
   #directCount = 0;
   /** See `createAfter`. */
   #contention = 0;
+  /** The moving average of the size of a flush, up to `MAX_FLUSH_BYTES`. */
+  #averageBytes = 0;
   #isHot = false;
   #smallWavesLeft = 0;
   #isPumpDue = false;
@@ -135,7 +143,8 @@ export class SharedJournal implements FlushJournal {
       return false;
     }
     this.#directCount++;
-    if (isSmall && this.#directCount >= this.#options.hotFlushes) {
+    this.#recordSize(bytes);
+    if (isSmall && this.#isContended(this.#directCount)) {
       this.#heat();
     }
     return true;
@@ -159,6 +168,7 @@ export class SharedJournal implements FlushJournal {
   submit(participant: Participant): void {
     this.#writtenCount++;
     const { bytes } = participant.flush as WrittenFlush;
+    this.#recordSize(bytes?.length ?? Infinity);
     const isSmall = bytes !== null && bytes.length <= MAX_FLUSH_BYTES;
     if (!isSmall || this.#files.isBroken) {
       this.#syncDirectly(participant);
@@ -166,7 +176,7 @@ export class SharedJournal implements FlushJournal {
       this.#waiting.push(participant);
     } else {
       this.#syncDirectly(participant);
-      if (this.#directCount >= this.#options.hotFlushes) {
+      if (this.#isContended(this.#directCount)) {
         this.#heat();
       }
     }
@@ -186,6 +196,15 @@ export class SharedJournal implements FlushJournal {
   /** Marks a log as clean after its segment was synced. */
   settled(participant: Participant): void {
     this.#files.settled(participant);
+  }
+
+  #recordSize(bytes: number): void {
+    this.#averageBytes += (Math.min(bytes, MAX_FLUSH_BYTES) - this.#averageBytes) / 16;
+  }
+
+  #isContended(flushes: number): boolean {
+    const { hotFlushes, sizeFactor = Infinity } = this.#options;
+    return flushes >= hotFlushes && flushes ** 2 * sizeFactor >= this.#averageBytes;
   }
 
   #heat(): void {
@@ -214,8 +233,8 @@ export class SharedJournal implements FlushJournal {
     if (this.#wave.length > 0 || this.#waiting.length === 0) {
       return;
     }
-    const { hotFlushes, smallWaves = 0 } = this.#options;
-    const isLarge = this.#waiting.length + this.#directCount >= hotFlushes;
+    const { smallWaves = 0 } = this.#options;
+    const isLarge = this.#isContended(this.#waiting.length + this.#directCount);
     const isMany = isLarge || this.#smallWavesLeft > 0;
     this.#smallWavesLeft = isLarge ? smallWaves : Math.max(0, this.#smallWavesLeft - 1);
     const { count, bytes } = this.#nextWave();
