@@ -174,14 +174,20 @@ describe("the options of a job", () => {
     expect(await finish()).toEqual([1]);
     pass(HOUR_MS);
     expect(await finish()).toEqual([0]);
-    for (const options of [
-      { runAt: new Date(NaN) },
-      { runAt: 1, delayMs: 1 },
-      { runAt: 1e15 },
-      { maxTries: 0 },
-    ]) {
+    for (const options of [{ runAt: new Date(NaN) }, { runAt: 1e15 }, { maxTries: 0 }]) {
       await expect(queue.send("", options)).rejects.toMatchObject({ code: "DT_MQ_OPTIONS" });
     }
+  });
+
+  it("may be the columns of a database row", async () => {
+    const { queue, finish } = await startQueue();
+    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    await queue.sendBatch([
+      { value: "", runAt: "2020-01-01", delayMs: HOUR_MS },
+      { value: "", runAt: null, maxTries: null, unique: null, priority: null },
+    ] as never);
+    expect(await finish()).toEqual([1]);
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("runAt"), "MqWarning");
   });
 
   it("cause one warning each if they are ignored", async () => {

@@ -335,4 +335,11 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "internals",
     reason: "it takes the renewal that precedes a dead letter for the acknowledgement",
   },
+  {
+    releases: ["cddabb38"],
+    file: "packages/mq/test/job-features.test.ts",
+    tests: ["set a time to run at"],
+    kind: "corrected",
+    reason: "a job with both runAt and delayMs was rejected, although 0.3.0 accepts it",
+  },
 ];

@@ -63,7 +63,11 @@ export function registerJobControl(job: Command, context: CliContext): void {
       ),
     )
     .option("--delay <time>", "delay the job by this long, such as 10m", parsePause)
-    .option("--run-at <time>", "instead of --delay, a time such as 2030-01-31T09:00Z", parseRunAt)
+    .addOption(
+      new Option("--run-at <time>", "instead of --delay, a time such as 2030-01-31T09:00Z")
+        .argParser(parseRunAt)
+        .conflicts("delay"),
+    )
     .option("--key <text>", "key, for the queue's limit per key")
     .option("--header <name=value>", "header; repeatable", appendPair)
     .option("--tag <text>", "tag that work queues can filter on")

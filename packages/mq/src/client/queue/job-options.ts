@@ -13,7 +13,7 @@ import { Needs } from "./queue-sender.ts";
 
 /** The options that a queue handle adds to `JobOptions`. */
 export interface QueueJobOptions extends AttemptOptions {
-  /** The time before which the job does not start, as a date or in milliseconds since the epoch. It replaces `delayMs`. */
+  /** The time before which the job does not start, as a date or in milliseconds since the epoch. With `delayMs`, it is ignored. */
   readonly runAt?: Date | number | undefined;
   /**
    * Default "normal". A job starts before the waiting jobs of a lower priority in its partition. Due
@@ -68,10 +68,11 @@ const OPTIONS: Readonly<Record<Name, Declaration>> = {
 };
 const NAMES = Object.keys(OPTIONS) as Name[];
 
-export const JOB_RULES: Record<Name, Rule> = mapValues(OPTIONS, ({ rule }) => is.optional(rule));
-export const SCHEDULED_RULES: Record<string, Rule> = mapValues(SCHEDULED, ({ rule }) =>
-  is.nullable(is.optional(rule)),
-);
+/** Null means absent, as in the rows of a database. */
+const ruleOf = ({ rule }: Declaration): Rule => is.optional(is.nullable(rule));
+
+export const JOB_RULES: Record<Name, Rule> = mapValues(OPTIONS, ruleOf);
+export const SCHEDULED_RULES: Record<string, Rule> = mapValues(SCHEDULED, ruleOf);
 export const SCHEDULED_DEFAULTS: ScheduledJobOptions = mapValues(SCHEDULED, () => undefined);
 
 /** Returns the message with the headers of valid options. */

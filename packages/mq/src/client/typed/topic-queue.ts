@@ -74,7 +74,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
       (most, job) => Math.max(most, needsOf(job)) as Needs,
       Needs.nothing,
     );
-    const uniques = jobs.map(({ unique }) => unique !== undefined);
+    const uniques = jobs.map(isUnique);
     const sender = this.#topic.sender();
     const valid = this.#topic.format.check(messages);
     const ready =
@@ -140,16 +140,13 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
   }
 
   #toMessage(job: QueueSendOptions & { readonly value: In }): Message {
-    const { unique, runAt } = job;
+    if ((job.runAt ?? null) !== null && (job.delayMs ?? null) !== null) {
+      warnOnce("the option runAt is ignored, because the job has delayMs");
+      return this.#toMessage({ ...job, runAt: undefined });
+    }
     const hasId = (job.id ?? null) !== null;
-    const problems = [
-      ...(unique !== undefined && !hasId ? ["unique: requires an id"] : []),
-      ...(runAt !== undefined && (job.delayMs ?? null) !== null
-        ? ["runAt: cannot be combined with delayMs"]
-        : []),
-    ];
-    checker.check(job, JOB_RULES, problems);
-    if (hasId && unique === undefined) {
+    checker.check(job, JOB_RULES, isUnique(job) && !hasId ? ["unique: requires an id"] : []);
+    if (hasId && !isUnique(job)) {
       warnOnce(
         'a job with an id is skipped if the id was used within an hour, although send reports "added"; set unique to get the real outcome',
       );
@@ -163,4 +160,8 @@ interface Sent {
   readonly deliveries: readonly PromiseSettledResult<Delivery>[];
   /** One for each stored message. */
   readonly outcomes: Promise<SentJob[]>;
+}
+
+function isUnique({ unique }: QueueJobOptions): boolean {
+  return (unique ?? null) !== null;
 }
