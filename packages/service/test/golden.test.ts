@@ -18,7 +18,7 @@ async function restore(service: ReplicatedService, state: string) {
   await machine.restoreSnapshot(Readable.from([gunzipSync(readFileSync(file))]), 3);
   return {
     replica,
-    apply: (bizType: number, text: string) => apply(bizType, Buffer.from(text)),
+    apply: (bizType: number, text: string | Buffer) => apply(bizType, Buffer.from(text)),
     code: (seat: number) =>
       replica.backend.read(
         (db) => (db as Database).get`SELECT code FROM seats WHERE seat = ${seat}`?.["code"],
@@ -61,3 +61,25 @@ test("stored effects apply, and inputs after the switch are declined", NEEDS_SQL
   expect(replica.progress.enabled).toContain("migration 2");
   expect(() => code(9)).toThrow("no such table");
 });
+
+test(
+  "stored effects of level 5 apply, and segments need all their parts",
+  NEEDS_SQLITE,
+  async () => {
+    const { apply, code } = await restore(seatsInDatabase(), "sqlite");
+    apply(0, '["checked inputs","effects in the log"]');
+    apply(
+      3,
+      '["","a",1e12,"",["INSERT INTO seats (seat, user) VALUES (9, ?)"],[[0,0,1,"bob"]],null,5,0]',
+    );
+    const segment = Buffer.from(
+      "LwAAAAsVgFtbIlVQREFURSBzZWF0cyBTRVQgY29kZSA9ID8iXSxbWzAsMCwyLDVdXV0D",
+      "base64",
+    );
+    const last = '["a","b",1e12,"",[],[],{"enables":["migration 2"],"foreignKeys":true},5,2]';
+    apply(4, Buffer.concat([Buffer.from("#b 0\n"), segment.subarray(0, 2)]));
+    expect([apply(1, last), code(9)]).toEqual(["declined", 685]);
+    apply(4, Buffer.concat([Buffer.from("#b 1\n"), segment.subarray(2)]));
+    expect([apply(1, last), code(9)]).toEqual([undefined, 5]);
+  },
+);

@@ -8,7 +8,7 @@ import { loadSqlite } from "../src/sqlite/connection.ts";
 import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
 
 const SOURCE = `
-  CREATE TABLE orders (id INTEGER PRIMARY KEY AUTOINCREMENT, user REFERENCES users, twice AS (2 * id));
+  CREATE TABLE orders (id INTEGER PRIMARY KEY AUTOINCREMENT, user REFERENCES users DEFERRABLE INITIALLY DEFERRED, twice AS (2 * id));
   CREATE TABLE users (name TEXT PRIMARY KEY) WITHOUT ROWID;
   CREATE TABLE "odd ""values""" (value);
   CREATE VIRTUAL TABLE texts USING fts5 (body);
@@ -20,13 +20,24 @@ const SOURCE = `
   WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500) INSERT INTO orders (user) SELECT 'ann' FROM n;
   DELETE FROM orders WHERE id > 1400;
   INSERT INTO "odd ""values""" (rowid, value) VALUES (3, 1), (5, 1.0), (7, 9223372036854775807), (8, x'00ff'), (9, NULL), (10, 9e999);
-  INSERT INTO texts (rowid, body) VALUES (42, 'hello world')`;
+  INSERT INTO texts (rowid, body) VALUES (42, 'hello world');
+  INSERT INTO texts (texts, rank) VALUES ('rank', 'bm25(10.0)'), ('automerge', 8);
+  CREATE VIRTUAL TABLE terms USING fts5vocab (texts, row);
+  CREATE VIRTUAL TABLE old_texts USING fts4 (body, languageid="language");
+  INSERT INTO old_texts (body, language) VALUES ('hallo', 2);
+  CREATE TABLE files (bytes NOT NULL);
+  INSERT INTO files VALUES (x''), (randomblob(2500000));
+  INSERT INTO files SELECT zeroblob(40000) FROM orders`;
 const QUERIES = [
   "SELECT sql FROM sqlite_schema WHERE name NOT GLOB '_dt_*' ORDER BY name",
   "SELECT * FROM orders",
   "SELECT * FROM sqlite_sequence",
   'SELECT rowid, quote(value) FROM "odd ""values"""',
   "SELECT rowid FROM texts WHERE texts MATCH 'hello'",
+  "SELECT * FROM texts_config",
+  "SELECT * FROM terms",
+  "SELECT language FROM old_texts",
+  "SELECT length(bytes), hex(substr(bytes, -9)) FROM files",
   "SELECT count(*) FROM log",
   "SELECT a.id, b.id FROM orders AS a JOIN orders AS b ON b.id = a.id + 1 LIMIT 2",
 ];
@@ -73,4 +84,8 @@ test("an import names a missing file, and rejects text that it would change", NE
   expect(run).not.toThrow();
   source.exec("INSERT INTO users VALUES (CAST(x'52656ee9' AS TEXT))");
   expect(run).toThrow('"users"."name" has text that is not UTF-8');
+  source.exec("DELETE FROM users; CREATE TABLE zones (name CHECK (name IN ('CET', 'UTC')))");
+  expect(run).not.toThrow();
+  source.exec("CREATE TABLE notes (at DEFAULT (datetime('now', 'localtime')))");
+  expect(run).toThrow("notes uses the modifier localtime");
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
-import type { Database } from "../src/index.ts";
-import { NEEDS_SQLITE } from "./cluster.kit.ts";
+import * as z from "zod";
+import { type Database, defineService } from "../src/index.ts";
+import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
 import { type Format, openSqlite } from "./replica.kit.ts";
 
 const SHOP = `
@@ -122,6 +123,28 @@ describe.each(["checked inputs", "effects"] as const)(
       ).toEqual({ day: "2030-01-02", time: "03:04:05" });
     });
 
+    test.each([
+      "CREATE INDEX days ON customers (date(joined))",
+      "CREATE INDEX days ON customers (id) WHERE date(joined) > '2000'",
+      "ALTER TABLE customers ADD day TEXT AS (date(joined))",
+    ])("at level 5, %s rejects only a row that it would read as 'now'", async (sql) => {
+      const visits = `CREATE TABLE visits (day DEFAULT (date('now'))); INSERT INTO visits DEFAULT VALUES;
+        CREATE TABLE unused (day); CREATE INDEX recent ON unused (day) WHERE day > date('now');
+        CREATE TRIGGER visited AFTER INSERT ON customers BEGIN INSERT INTO visits VALUES (date()); END`;
+      const { write, errors } = await openSqlite(format, [SHOP, sql, visits], undefined, 5);
+      const run = (text: string) => write((db) => db.run(text).changes);
+      expect(run("INSERT INTO visits DEFAULT VALUES")).toBe(1);
+      expect(run("INSERT INTO customers (email, joined) VALUES ('now', date('now'))")).toBe(1);
+      expect(run("INSERT OR IGNORE INTO customers (joined) VALUES ('NOW')")).toContain("FAILED");
+      expect(String(errors[0]?.["err"])).toContain("pass CURRENT_TIMESTAMP");
+      const caught = write((db) => {
+        expect(() => db.run`UPDATE OR FAIL customers SET joined = 'now'`).toThrow("date()");
+      });
+      expect(caught).toBeUndefined();
+      expect(run("DELETE FROM customers WHERE joined LIKE 'now'")).toBe(0);
+      expect(run("DELETE FROM visits WHERE day = '2030-01-02'")).toBe(3);
+    });
+
     test("a row can have a 64-bit key", async () => {
       const { write, read } = await openSqlite(format, [SHOP]);
       const rowid = write(
@@ -145,3 +168,69 @@ test.each([...USUAL.map(([sql]) => sql), `PRAGMA foreign_keys=OFF; ${REBUILD}`])
     expect((await migrate("inputs of 0.3.0", migration)).upgraded).toContain("DT_SERVICE_FAILED");
   },
 );
+
+test(
+  "several statements with a trigger in one call succeed or fail together",
+  NEEDS_SQLITE,
+  async () => {
+    const trigger = "CREATE TRIGGER t AFTER UPDATE ON invoices BEGIN SELECT 1; END";
+    const whole = await migrate("effects", (db) => {
+      db.run(`${trigger}; DELETE FROM invoices WHERE id = 1`);
+      expect(invoices(db)).toBe(2);
+    });
+    expect(whole.read(invoices)).toBe(2);
+    const failing = `${trigger}; CREATE UNIQUE INDEX one ON invoices (customer)`;
+    const { upgraded } = await migrate("effects", (db) =>
+      expect(() => db.run(failing)).toThrow("UNIQUE"),
+    );
+    expect(upgraded).toContain("DT_SERVICE_CONSTRAINT: UNIQUE");
+  },
+);
+
+describe("a release", NEEDS_SQLITE, () => {
+  const shop = (format: "database" | "state", ...later: (string | ((db: Database) => void))[]) =>
+    defineService({
+      name: "shop",
+      ...({ [format]: "sqlite" } as { database: "sqlite" }),
+      migrations: [SHOP, ...later],
+      methods: ({ write }) => ({ run: write(z.string(), (db, sql) => db.values(sql)) }),
+    });
+  const inFunction = (script: string) => (db: Database) =>
+    script
+      .split(";")
+      .slice(0, -1)
+      .forEach((sql) => db.run(sql));
+  const remove = (db: Database) =>
+    void db.run("DELETE FROM customers WHERE id = 2 -- no DROP TABLE");
+
+  test.each([
+    ["database", ""],
+    ["state", "PRAGMA main.foreign_keys = 'off';"],
+  ] as const)(
+    "with %s chooses foreign key actions by the SQL that each migration runs",
+    async (format, pragma) => {
+      const cluster = await Cluster.start(shop(format), 1);
+      const client = await cluster.connect(shop(format));
+      await client.run("INSERT INTO customers (id, email) VALUES (2, 'bob')");
+      await client.run("INSERT INTO invoices (customer) VALUES (2)");
+      await cluster.deploy(shop(format, inFunction(pragma + REBUILD), remove));
+      expect(await client.run("SELECT customer FROM invoices")).toEqual([[1], [1], [1]]);
+      expect(await client.run("SELECT * FROM customers")).toEqual([[1, "ann@example.com"]]);
+      expect(cluster.logs.get(1)).toEqual([]);
+    },
+  );
+
+  test.each([1, 3])("applies nothing on %i nodes if its last migration fails", async (count) => {
+    const cluster = await Cluster.start(shop("database"), count);
+    const client = await cluster.connect(shop("database"));
+    await client.run("INSERT INTO customers (id) VALUES (2)");
+    await cluster.run(
+      1,
+      shop("database", "ALTER TABLE invoices RENAME TO bills", inFunction(REBUILD)),
+    );
+    await expect
+      .poll(() => cluster.nodes.get(1)?.ready({ timeoutMs: 0 }).catch(String))
+      .toContain("NOT NULL constraint failed: new_customers.email (migration 3)");
+    expect(await client.run("SELECT count(*) FROM invoices")).toEqual([[3]]);
+  });
+});

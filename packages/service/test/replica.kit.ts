@@ -23,8 +23,12 @@ export const NOW = Date.UTC(2030, 0, 2, 3, 4, 5, 678);
 export const FORMATS = ["inputs of 0.3.0", "checked inputs", "effects"] as const;
 export type Format = (typeof FORMATS)[number];
 
-/** A replica to which a test applies entries, each as a batch. */
-export async function openReplica(service: ReplicatedService, directory = scratchDirectory()) {
+/** A replica to which a test applies entries, each as a batch. The default feature level is that of 0.4.0. */
+export async function openReplica(
+  service: ReplicatedService,
+  directory = scratchDirectory(),
+  level = 4,
+) {
   const { errors, logger } = errorLog();
   const replica = new Replica(service, 0, directory, logger);
   onTestFinished(() => replica.close());
@@ -42,6 +46,7 @@ export async function openReplica(service: ReplicatedService, directory = scratc
       end: buf.length,
       index,
       timestampMs: NOW,
+      level,
     });
     void store?.commit(new Map());
     return decode(result);
@@ -61,6 +66,7 @@ export async function openSqlite(
   format: Format,
   migrations: ReplicatedService["migrations"],
   directory = scratchDirectory(),
+  level = 4,
 ) {
   let body: (db: Database) => unknown = () => null;
   const base = { name: "test", migrations: migrations as string[] };
@@ -76,14 +82,17 @@ export async function openSqlite(
           state: "sqlite",
           methods: ({ write }) => ({ run: write((db) => body(db)) }),
         });
-  const opened = await openReplica(service, directory);
+  const opened = await openReplica(service, directory, level);
   const { replica, apply } = opened;
   const { progress, inputs, effects } = replica;
   const seed = () => `seed-${progress.index}`;
   const prepare = (...works: Work[]): Prepared[] => {
     const prepared: Prepared[] = [];
-    effects?.prepare(NOW, works[0]?.upgrade?.foreignKeys ?? true, (run) =>
-      works.forEach((work, at) => prepared.push(run(work, `${seed()}-${at}`))),
+    effects?.prepare(
+      NOW,
+      works[0]?.upgrade?.foreignKeys ?? true,
+      (run) => works.forEach((work, at) => prepared.push(run(work, `${seed()}-${at}`))),
+      level,
     );
     return prepared;
   };
@@ -106,7 +115,7 @@ export async function openSqlite(
     const { outcome, payload } =
       format === "effects"
         ? (prepare({ name: "a migration", upgrade: { enables, foreignKeys } })[0] as Prepared)
-        : inputs.tryUpgrade({ enables, foreignKeys }, seed(), NOW);
+        : inputs.tryUpgrade({ enables, foreignKeys }, seed(), NOW, level);
     return outcome?.failure
       ? decode(Buffer.from(outcome.result))
       : apply(EntryKind.migration, payload);

@@ -17,9 +17,11 @@ const addUser = (name: string) => (db: Database) =>
 const names = (db: Database) =>
   db.all<{ name: string }>`SELECT name FROM users ORDER BY id`.map(({ name }) => name);
 
-describe.each(FORMATS)("SQLite with %s in the log", NEEDS_SQLITE, (format) => {
+const VARIANTS = [...FORMATS.map((format) => [format, 4] as const), ["effects", 5] as const];
+
+describe.each(VARIANTS)("SQLite with %s in the log at level %i", NEEDS_SQLITE, (format, level) => {
   const open = (migrations: ReplicatedService["migrations"] = [SCHEMA], directory?: string) =>
-    openSqlite(format, migrations, directory);
+    openSqlite(format, migrations, directory, level);
 
   test("values stay values", async () => {
     const { write } = await open();
@@ -94,7 +96,7 @@ describe.each(FORMATS)("SQLite with %s in the log", NEEDS_SQLITE, (format) => {
 
   test.each([
     "CREATE TABLE t (a UNIQUE ON CONFLICT ROLLBACK)",
-    "CREATE TABLE t (a REFERENCES first DEFERRABLE INITIALLY DEFERRED)",
+    `CREATE TABLE t (a REFERENCES first DEFERRABLE INITIALLY DEFERRED); ${level > 4 ? "INSERT INTO t VALUES (1)" : ""}`,
     "CREATE TEMP TABLE t (a)",
     "CREATE TABLE temp.t (a)",
     "INSERT INTO first VALUES ('now'); CREATE INDEX days ON first (date(a))",
@@ -102,7 +104,7 @@ describe.each(FORMATS)("SQLite with %s in the log", NEEDS_SQLITE, (format) => {
     "CREATE TABLE",
   ])("the migration %s fails, and undoes the ones before it", async (sql) => {
     const { upgraded, read, replica } = await open(["CREATE TABLE first (a PRIMARY KEY)", sql]);
-    expect(upgraded).toContain("DT_SERVICE_FAILED");
+    expect(upgraded).toContain(sql.endsWith("VALUES (1)") ? "FOREIGN KEY" : "DT_SERVICE_FAILED");
     expect(replica.progress.isNew).toBe(true);
     expect(() => read((db) => db.all`SELECT * FROM first`)).toThrow("no such table");
   });

@@ -161,11 +161,11 @@ export interface ReplicatedOptions<State, M extends Methods> {
   /** Returns the methods by name. `close`, `then`, `toJSON` and the members of `Object.prototype` are reserved. */
   readonly methods: (builders: StateBuilders<State>) => M;
   /**
-   * The changes of the state's format, oldest first: functions, or SQL scripts for SQLite. The leader tries each, and logs
-   * it only if it succeeds. Add new ones at the end, and never change one that has succeeded.
+   * The changes of the state's format, oldest first: functions, or SQL scripts for SQLite. The leader tries all new ones, and logs
+   * them only if all succeed. Add new ones at the end, and never change one that has succeeded.
    *
-   * A migration that contains `PRAGMA foreign_keys = OFF` runs without `ON DELETE` actions, and its foreign keys are checked at
-   * the end. With `database`, so does one that contains `DROP TABLE`. `BEGIN` and `COMMIT` are ignored.
+   * A migration that executes `PRAGMA foreign_keys = OFF` runs without `ON DELETE` actions, and its foreign keys are checked at
+   * the end. With `database`, so does one that executes `DROP TABLE`. `BEGIN` and `COMMIT` are ignored. A function may run several times.
    *
    * With state in memory, a migration changes its argument, as in `(state) => void (state.tags = new Map())`. The leader tries
    * it on a copy. A failed migration enables nothing, and the leader

@@ -15,11 +15,16 @@ export type Storage = Partial<
   >
 >;
 
+/** The feature level of the rules for SQL that 0.4.0 lacks. docs/internals/service.md lists them. */
+export const SQL_LEVEL = 5;
+
 /** What determines the time and the random values of a write in SQL. */
 export interface WriteStart {
   /** A number is the index of an entry in the format of 0.3.0. Such an entry also keeps the SQL rules of that version. */
   readonly seed: string | number;
   readonly timestampMs: number;
+  /** The feature level whose rules for SQL apply. Default: 0. */
+  readonly level?: number | undefined;
 }
 
 export type Migration = string | ((state: never) => void);

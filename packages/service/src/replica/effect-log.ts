@@ -1,8 +1,10 @@
 // Hot path: per write. Bench: apps/bench service.
 import { crc32 } from "@dt/codec";
 import { decodeValue } from "../definition/values.ts";
-import { Recording, type Step } from "../sqlite/recording.ts";
-import type { SqliteBackend } from "../sqlite/sqlite-backend.ts";
+import { Recording, type Step, SUCCEEDS } from "../sqlite/recording.ts";
+import { readSegments, SegmentFile } from "../sqlite/segments.ts";
+import { type SqliteBackend, START_STEP } from "../sqlite/sqlite-backend.ts";
+import { SQL_LEVEL, type WriteStart } from "./backend.ts";
 import { DECLINED, encodeJson, type Entry, EntryKind, type Upgrade } from "./entries.ts";
 import type { MethodRunner, Outcome } from "./method-runner.ts";
 import type { Progress } from "./progress.ts";
@@ -15,13 +17,20 @@ type Effects = readonly [
   result: string,
   texts: readonly string[],
   steps: readonly Step[],
-  upgrade?: Upgrade,
+  upgrade?: Upgrade | null,
+  level?: number,
+  /** The steps are in the segments of this many parts. */
+  partCount?: number,
 ];
 
 /** A write with its input, or an upgrade. */
 export interface Work {
   readonly name: string;
   readonly upgrade?: Upgrade;
+  /** Receives the steps of a large upgrade. */
+  readonly segments?: SegmentFile;
+  /** How long it may block a member even at its first run. */
+  readonly expectedMs?: number;
   readonly run?: (state: unknown, now: number) => unknown;
 }
 
@@ -43,11 +52,22 @@ export function splitEffects(
   { seed, payload }: Prepared,
   partBytes: number,
 ): { parts: Buffer[]; last: Buffer } {
-  const head = (number: number): Buffer => Buffer.from(`${PART_MARK}${seed} ${number}\n`);
   const parts = Array.from({ length: Math.ceil(payload.length / partBytes) }, (_, at) =>
-    Buffer.concat([head(at), payload.subarray(at * partBytes, (at + 1) * partBytes)]),
+    Buffer.concat([partHead(seed, at), payload.subarray(at * partBytes, (at + 1) * partBytes)]),
   );
-  return { parts, last: head(parts.length) };
+  return { parts, last: partHead(seed, parts.length) };
+}
+
+/** The parts that precede the entry of an upgrade with segments. */
+export function* segmentParts(seed: string, segments: SegmentFile): Generator<Buffer> {
+  let number = 0;
+  for (const part of segments.parts()) {
+    yield Buffer.concat([partHead(seed, number++), part]);
+  }
+}
+
+function partHead(seed: string, number: number): Buffer {
+  return Buffer.from(`${PART_MARK}${seed} ${number}\n`);
 }
 
 /** Prepares and applies the entries of a log that has the SQL of writes. Only the leader runs the user's code. */
@@ -72,31 +92,32 @@ export class EffectLog {
     timestampMs: number,
     foreignKeys: boolean,
     batch: (run: (work: Work, seed: string) => Prepared) => void,
+    level: number = 0,
   ): boolean {
     let after = this.#progress.head;
-    const run = ({ name, upgrade, run: write }: Work, seed: string): Prepared => {
-      const recording = new Recording();
-      const start = { seed, timestampMs };
-      this.#backend.record(recording);
-      // The method may have caught the error of a recording that is too large.
-      const outcome =
-        upgrade === undefined
-          ? this.#runner.write(name, start, 0, (state) => {
-              const result = write?.(state, timestampMs);
-              recording.checkSize();
-              return result;
-            })
-          : this.#runner.migrate(upgrade.enables, start, 0, () => recording.checkSize());
+    const run = (work: Work, seed: string): Prepared => {
+      const { upgrade, segments } = work;
+      const recording = new Recording(level >= SQL_LEVEL ? segments : undefined);
+      if (level < SQL_LEVEL && upgrade === undefined) {
+        recording.add(START_STEP, 0, SUCCEEDS, []);
+      }
+      const outcome = this.#run(work, { seed, timestampMs, level }, recording);
       const { texts, steps } = outcome.failure === null ? recording : { texts: [], steps: [] };
-      const effects = [after, seed, timestampMs, outcome.result, texts, steps] as const;
+      const effects: unknown[] = [after, seed, timestampMs, outcome.result, texts, steps];
+      if (level >= SQL_LEVEL) {
+        effects.push(upgrade ?? null, SQL_LEVEL, segments?.partCount ?? 0);
+      } else if (upgrade !== undefined) {
+        effects.push(upgrade);
+      }
       after = seed;
-      return {
-        outcome,
-        seed,
-        payload: encodeJson(upgrade === undefined ? effects : [...effects, upgrade]),
-      };
+      return { outcome, seed, payload: encodeJson(effects) };
     };
     return this.#backend.tryOut(() => batch(run), foreignKeys);
+  }
+
+  /** The caller closes it. */
+  openSegments(partBytes: number): SegmentFile {
+    return new SegmentFile(`${this.#backend.path}.segments`, partBytes);
   }
 
   /** Runs no code of the service. Whether an entry is declined depends only on the log. */
@@ -114,10 +135,31 @@ export class EffectLog {
       this.#backend.parts.add(seed, Number(number), buf.subarray(lineEnd + 1, end));
       return DECLINED;
     }
-    const whole = this.#backend.parts.join(seed, Number(number));
+    const { parts } = this.#backend;
+    const count = Number(number);
+    const whole = parts.hasAll(seed, count) ? Buffer.concat([...parts.read(seed, count)]) : null;
     const result = whole === null ? DECLINED : this.#applyEffects(whole, 0, whole.length, index);
-    this.#backend.parts.clear();
+    parts.clear();
     return result;
+  }
+
+  /** The size is checked again at the end, because the method may have caught that error. */
+  #run({ name, upgrade, segments, run }: Work, start: WriteStart, recording: Recording): Outcome {
+    this.#backend.record(recording);
+    if (upgrade !== undefined) {
+      return this.#runner.migrate(upgrade.enables, start, 0, () => {
+        recording.checkSize();
+        if (segments !== undefined && segments.partCount > 0) {
+          recording.flush();
+        }
+      });
+    }
+    return this.#runner.write(name, start, 0, (state) => {
+      const result = run?.(state, start.timestampMs);
+      recording.checkSize();
+      this.#backend.checkWrite();
+      return result;
+    });
   }
 
   #applyEffects(buf: Buffer, start: number, end: number, index: number): Buffer {
@@ -127,21 +169,31 @@ export class EffectLog {
     if (!Array.isArray(effects) || effects[0] !== progress.head) {
       return DECLINED;
     }
-    const [, seed, timestampMs, result, texts, steps, upgrade] = effects as unknown as Effects;
+    const [, seed, timestampMs, result, texts, steps, upgrade = null, level, partCount = 0] =
+      effects as unknown as Effects;
+    const { parts } = this.#backend;
+    if (partCount > 0 && !parts.hasAll(seed, partCount)) {
+      return DECLINED;
+    }
     if (upgrade?.foreignKeys === false) {
       this.#backend.suspendForeignKeys();
     }
-    this.#backend.replay(
-      { seed, timestampMs },
-      texts,
-      steps,
-      upgrade !== undefined,
-      this.#onDifference,
-    );
+    const write = { seed, timestampMs, level };
+    if (partCount > 0) {
+      this.#backend.replay(
+        write,
+        readSegments(parts.read(seed, partCount)),
+        true,
+        this.#onDifference,
+      );
+      parts.clear();
+    } else if (steps.length > 0) {
+      this.#backend.replay(write, [[texts, steps]], upgrade !== null, this.#onDifference);
+    }
     progress.checksum = crc32(buf, start, end, progress.checksum);
     progress.head = seed;
     progress.index = index;
-    if (upgrade !== undefined) {
+    if (upgrade !== null) {
       progress.enable(upgrade.enables);
     }
     return Buffer.from(result);

@@ -94,9 +94,10 @@ export class InputLog {
     upgrade: Upgrade,
     seed: string,
     timestampMs: number,
+    level: number = 0,
   ): { outcome: Outcome | null; bizType: number; payload: Buffer } {
     const { isChecked, index } = this.#progress;
-    const start = { seed: isChecked ? seed : index, timestampMs };
+    const start = { seed: isChecked ? seed : index, timestampMs, level };
     let outcome: Outcome | null = null;
     const isTried = this.#backend.tryOut(
       () => void (outcome = this.#runner.migrate(upgrade.enables, start, 0)),
@@ -123,7 +124,7 @@ export class InputLog {
   }
 
   #write(
-    { bizType, index, timestampMs }: Entry,
+    { bizType, index, timestampMs, level }: Entry,
     payload: CheckedInput | [string, unknown],
   ): Buffer {
     const progress = this.#progress;
@@ -136,7 +137,7 @@ export class InputLog {
     const { name, method } = version;
     const input = isOld ? payload[1] : payload.i;
     const context = { caller: isOld ? payload[0] : payload.c, now: timestampMs };
-    const start = { seed: isOld ? index : payload.s, timestampMs };
+    const start = { seed: isOld ? index : payload.s, timestampMs, level };
     const outcome = this.#runner.write(name, start, this.#checksumBefore(index), (state) =>
       (method.run as Write)(state, input, context),
     );
@@ -172,7 +173,7 @@ export class InputLog {
   }
 
   #migrate(
-    { index, timestampMs }: Entry,
+    { index, timestampMs, level }: Entry,
     { enables, foreignKeys, after, seed }: TriedUpgrade,
   ): Buffer {
     const progress = this.#progress;
@@ -185,7 +186,7 @@ export class InputLog {
     }
     const outcome = this.#runner.migrate(
       enables,
-      { seed, timestampMs },
+      { seed, timestampMs, level },
       this.#checksumBefore(index),
     );
     if (outcome.failure !== null) {

@@ -130,6 +130,7 @@ export class Progress {
     const message =
       `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}. ` +
       "If most replicas have stopped, restore a backup from the data directory of one that has not. " +
+      "If all have stopped, stop the nodes, pass their data directories to saveBackup, and start all of them once with the last resort. " +
       "The last resort for a stopped replica is ignoreDivergence: true in defineService, which can lose acknowledged writes";
     return new MethodError(DIVERGED, message, { cause, mayHaveExecuted: true });
   }

@@ -1,4 +1,5 @@
 // Hot path: per write. Bench: apps/bench service.
+import assert from "node:assert";
 import { AsyncResource } from "node:async_hooks";
 import { RaftError } from "@dt/raft";
 import { ServiceError, Status } from "@dt/rpc";
@@ -7,11 +8,12 @@ import {
   type EffectLog,
   NO_EFFECTS,
   type Prepared,
+  segmentParts,
   splitEffects,
   type Work,
 } from "../replica/effect-log.ts";
 import { DECLINED, EntryKind, type Upgrade } from "../replica/entries.ts";
-import { LongWork } from "./long-work.ts";
+import { LongWork, migrationMs } from "./long-work.ts";
 import type { Call, ShardContext } from "./shard-context.ts";
 
 /** A batch ends after this time, so that the event loop runs, or at this size. */
@@ -32,6 +34,13 @@ interface Job extends Work {
   prepared: Prepared | null;
 }
 
+interface Batch {
+  /** The jobs that need an entry. */
+  readonly jobs: Job[];
+  /** How many jobs have left the queue, including those that have failed. */
+  taken: number;
+}
+
 /** Runs the waiting writes on the leader's state, undoes them, and proposes their effects. One batch is in flight. */
 export class EffectWriter {
   readonly #context: ShardContext;
@@ -41,6 +50,8 @@ export class EffectWriter {
   #waiting: Job[] = [];
   #waitingBytes = 0;
   #isBusy = false;
+  /** The proposed jobs that have no response yet. */
+  #inFlight = 0;
   /** The term in which this node has applied the entries of earlier leaders. */
   #term = 0;
   #transferMs = 0;
@@ -70,18 +81,21 @@ export class EffectWriter {
 
   /** Runs the migrations of an upgrade, and proposes their effects if they succeed. Resolves with the result. */
   migrate(upgrade: Upgrade): Promise<Buffer> {
-    return new Promise((resolve, fail) => {
+    const segments = this.#effects.openSegments(this.#partBytes());
+    return new Promise<Buffer>((resolve, fail) => {
       const succeed = (result: string | Buffer): void => resolve(Buffer.from(result));
       const call = { caller: "", isOver: false, succeed, fail };
       this.#add({
         name: "a migration",
         upgrade,
+        segments,
+        expectedMs: migrationMs(this.#context.replica.service.migrations, upgrade.enables),
         bytes: 0,
         call,
         scope: new AsyncResource("dt.migration"),
         prepared: null,
       });
-    });
+    }).finally(() => segments.close());
   }
 
   #add(job: Job): void {
@@ -145,75 +159,95 @@ export class EffectWriter {
 
   /** Takes the jobs that fit into one batch from the queue, and returns those that need an entry. */
   #prepare(pauseMs: number): Job[] {
+    assert(this.#inFlight === 0, "only one batch of effects may be in flight");
+    const { group } = this.#context;
+    const batch: Batch = { jobs: [], taken: 0 };
+    try {
+      this.#effects.prepare(
+        group.timestampMs(),
+        this.#waiting[0]?.upgrade?.foreignKeys ?? true,
+        (run) => this.#fill(batch, pauseMs, run),
+        group.logLevel,
+      );
+    } catch (error) {
+      this.#failLast(batch, error);
+    }
+    this.#take(batch.taken);
+    return batch.jobs;
+  }
+
+  /** Runs waiting jobs until the batch is full. */
+  #fill(batch: Batch, pauseMs: number, run: (work: Work, seed: string) => Prepared): void {
     const context = this.#context;
-    const { group } = context;
-    const slowMs = group.options.electionTimeoutMinMs / 2;
     const maxBytes = Math.min(BATCH_BYTES, this.#partBytes());
     const upgrade = this.#waiting[0]?.upgrade;
-    const batch: Job[] = [];
     const startMs = context.nowMs();
-    let taken = 0;
-    const runAll = (run: (work: Work, seed: string) => Prepared): void => {
-      let nowMs = startMs;
-      let bytes = 0;
-      for (const job of this.#waiting) {
-        // An upgrade is alone in its batch, and slow work needs an announcement first.
-        const startsBatch = job.upgrade !== upgrade || this.#longWork.pauseMs(job, nowMs) > pauseMs;
-        if (taken > 0 && (startsBatch || nowMs - startMs > BATCH_MS || bytes > maxBytes)) {
-          return;
-        }
-        taken++;
-        if (job.upgrade === undefined && (job.call.isOver || !this.#mayRun())) {
-          job.call.fail(context.retry());
-          continue;
-        }
-        const isRetry = job.scope.runInAsyncScope(() => group.isRetry());
-        job.prepared = isRetry ? null : run(job, context.drawSeed());
-        batch.push(job);
-        bytes += job.prepared?.payload.length ?? 0;
-        const ms = context.nowMs() - nowMs;
-        nowMs += ms;
-        if (ms > slowMs) {
-          this.#longWork.note(job.name, ms, nowMs);
-          const facts = { groupId: group.groupId, method: job.name, ms: Math.round(ms) };
-          context.logger.warn(
-            facts,
-            "a write or a migration has blocked the leader; all calls waited for it",
-          );
-        }
+    let nowMs = startMs;
+    let bytes = 0;
+    for (const job of this.#waiting) {
+      // An upgrade is alone in its batch, and slow work needs an announcement first.
+      const startsBatch = job.upgrade !== upgrade || this.#longWork.pauseMs(job, nowMs) > pauseMs;
+      if (batch.taken > 0 && (startsBatch || nowMs - startMs > BATCH_MS || bytes > maxBytes)) {
+        return;
       }
-    };
-    try {
-      this.#effects.prepare(group.timestampMs(), upgrade?.foreignKeys ?? true, runAll);
-    } catch (error) {
-      // A fault of the machine is never a result. The jobs before it are valid.
-      taken ||= 1;
-      const job = this.#waiting[taken - 1];
-      const failure = this.#onFault(error);
-      if (job !== batch.at(-1)) {
-        job?.call.fail(failure);
+      batch.taken++;
+      if (job.upgrade === undefined && (job.call.isOver || !this.#mayRun())) {
+        job.call.fail(context.retry());
+        continue;
       }
+      const isRetry = job.scope.runInAsyncScope(() => context.group.isRetry());
+      job.prepared = isRetry ? null : run(job, context.drawSeed());
+      batch.jobs.push(job);
+      bytes += job.prepared?.payload.length ?? 0;
+      const ms = context.nowMs() - nowMs;
+      nowMs += ms;
+      this.#noteIfSlow(job.name, ms, nowMs);
     }
-    this.#take(taken);
-    return batch;
+  }
+
+  #noteIfSlow(method: string, ms: number, nowMs: number): void {
+    const { group, logger } = this.#context;
+    if (ms > group.options.electionTimeoutMinMs / 2) {
+      this.#longWork.note(method, ms, nowMs);
+      const facts = { groupId: group.groupId, method, ms: Math.round(ms) };
+      logger.warn(facts, "a write or a migration has blocked the leader; all calls waited for it");
+    }
+  }
+
+  /** A fault of the machine is never a result. The jobs before it are valid. */
+  #failLast(batch: Batch, fault: unknown): void {
+    batch.taken ||= 1;
+    const job = this.#waiting[batch.taken - 1];
+    const failure = this.#onFault(fault);
+    if (job !== batch.jobs.at(-1)) {
+      job?.call.fail(failure);
+    }
   }
 
   /** Resolves when every job has its response. Never rejects. */
   #proposeAll(batch: readonly Job[]): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    let left = batch.length + 1;
-    const onEnd = (): void => void (--left === 0 && resolve());
+    this.#inFlight = batch.length + 1;
+    const onEnd = (): void => void (--this.#inFlight === 0 && resolve());
     for (const job of batch) {
-      const { prepared, upgrade, call } = job;
+      const { prepared, upgrade, segments, call } = job;
       if (prepared === null) {
         this.#propose(job, NO_EFFECTS, onEnd);
       } else if (upgrade !== undefined && prepared.outcome.failure !== null) {
         // A migration is logged only if it succeeds.
         call.succeed(Buffer.from(prepared.outcome.result));
         onEnd();
+      } else if (segments !== undefined && segments.partCount > 0) {
+        void this.#proposeInParts(
+          job,
+          segmentParts(prepared.seed, segments),
+          prepared.payload,
+          onEnd,
+        );
       } else if (prepared.payload.length > this.#partBytes()) {
         // It has ended the batch, so no entry has to wait for its parts.
-        void this.#proposeInParts(job, prepared, onEnd);
+        const { parts, last } = splitEffects(prepared, this.#partBytes());
+        void this.#proposeInParts(job, parts, last, onEnd);
       } else {
         this.#propose(job, prepared.payload, onEnd);
       }
@@ -223,18 +257,26 @@ export class EffectWriter {
   }
 
   /** The parts are outside the session, and change nothing until the call's own entry follows. */
-  async #proposeInParts(job: Job, prepared: Prepared, onEnd: () => void): Promise<void> {
+  async #proposeInParts(
+    job: Job,
+    parts: Iterable<Buffer>,
+    last: Buffer,
+    onEnd: () => void,
+  ): Promise<void> {
     const context = this.#context;
-    const { parts, last } = splitEffects(prepared, this.#partBytes());
     try {
       for (const part of parts) {
         await context.propose(EntryKind.part, part);
+      }
+      if (job.upgrade !== undefined) {
+        // The trial and the parts have used some of the announced time.
+        await context.group.postponeElections(this.#longWork.pauseMs(job, context.nowMs()));
       }
       if (job.call.isOver) {
         throw context.retry();
       }
     } catch (error) {
-      job.call.fail(context.beforeCall(error as RaftError));
+      job.call.fail(error instanceof RaftError ? context.beforeCall(error) : this.#onFault(error));
       onEnd();
       return;
     }

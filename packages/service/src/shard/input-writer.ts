@@ -63,6 +63,7 @@ export class InputWriter {
         upgrade,
         context.drawSeed(),
         group.timestampMs(),
+        group.logLevel,
       );
       if (outcome !== null && outcome.failure !== null) {
         return Buffer.from(outcome.result);

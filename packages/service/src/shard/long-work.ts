@@ -1,5 +1,7 @@
 import type { Work } from "../replica/effect-log.ts";
-import { isMigration } from "../replica/capabilities.ts";
+import { migrationCapability } from "../replica/capabilities.ts";
+import type { Migration } from "../replica/backend.ts";
+import { importedBytes } from "../sqlite/import-database.ts";
 
 /** How long the members wait for a leader that runs a migration, unless it has taken longer before. */
 export const MIGRATION_MS = 300_000;
@@ -7,6 +9,21 @@ export const MIGRATION_MS = 300_000;
 const RUNS = 4;
 /** A pause of the machine also makes a method look slow, so it is forgotten after this time. */
 const REMEMBERED_MS = 600_000;
+
+/** The slowest import that the members wait for. */
+const IMPORT_BYTES_PER_MS = 1000;
+
+/** How long the members wait for the migrations among these capabilities. */
+export function migrationMs(
+  migrations: readonly Migration[],
+  capabilities: readonly string[],
+): number {
+  const listed = migrations.filter((each, at) =>
+    capabilities.includes(migrationCapability(each, at)),
+  );
+  const bytes = listed.reduce((sum, each) => sum + importedBytes(each), 0);
+  return listed.length === 0 ? 0 : MIGRATION_MS + bytes / IMPORT_BYTES_PER_MS;
+}
 
 /** Remembers which methods have blocked this node for long, so that it can postpone elections before it runs them again. */
 export class LongWork {
@@ -23,7 +40,6 @@ export class LongWork {
     if (slow !== undefined && nowMs > slow.untilMs) {
       this.#slow.delete(work.name);
     }
-    const migrates = work.upgrade?.enables.some((each) => isMigration(each)) === true;
-    return Math.max(RUNS * (slow?.ms ?? 0), migrates ? MIGRATION_MS : 0);
+    return Math.max(RUNS * (slow?.ms ?? 0), work.expectedMs ?? 0);
   }
 }

@@ -12,6 +12,15 @@ const MAX_LAG = 10_000;
  */
 const Rank = { canary: 0, older: 1, canMigrate: 2, exact: 3 } as const;
 
+interface Ranking {
+  readonly own: number;
+  /** The voters with a higher rank, best first. */
+  readonly better: readonly { readonly id: number }[];
+  readonly hasHeardEnough: boolean;
+  /** This node's pending migrations. */
+  readonly pending: string[];
+}
+
 /**
  * Chooses the leader during a deploy. With a database, the voter whose code has exactly the applied migrations should lead. With logged
  * inputs, a voter with the majority's code should lead.
@@ -31,37 +40,9 @@ export class SchemaLeader {
    */
   async align(isServing: boolean): Promise<string[]> {
     const context = this.#context;
-    const { group, replica, logger } = context;
-    const { progress } = replica;
-    if (this.#term !== group.term) {
-      this.#term = group.term;
-      this.#avoidedUntilMs.set(group.previousLeaderId, context.nowMs() + AVOID_MS);
-    }
-    const members = await group.memberCapabilities();
-    const { voters, witnesses = [] } = group.configuration;
-    const replicas = voters.filter((id) => !witnesses.includes(id));
-    const responses = replicas.flatMap((id) => {
-      const capabilities = members.get(id) ?? null;
-      return capabilities === null ? [] : { id, capabilities };
-    });
-    // A group with a witness continues with one replica.
-    const isMajority = (count: number): boolean => 2 * (count + witnesses.length) > voters.length;
-    const isShared = (migration: string): boolean =>
-      isMajority(responses.filter(({ capabilities }) => capabilities.includes(migration)).length);
-    const pendingOf = (capabilities: readonly string[]): string[] =>
-      capabilities.filter((each) => isMigration(each) && !progress.enabled.has(each));
-    const rankOf = (capabilities: readonly string[]): number => {
-      const fit = fitOf(capabilities, progress.enabled);
-      if (fit !== Fit.newer) {
-        return fit === Fit.exact ? Rank.exact : Rank.older;
-      }
-      return pendingOf(capabilities).every(isShared) ? Rank.canMigrate : Rank.canary;
-    };
-    const own = rankOf(progress.capabilities);
-    const better = responses
-      .map(({ id, capabilities }) => ({ id, rank: rankOf(capabilities) }))
-      .filter(({ rank }) => rank > own)
-      .toSorted((a, b) => b.rank - a.rank);
+    const { group, logger } = context;
+    this.#avoidPreviousLeader();
+    const { own, better, hasHeardEnough, pending } = this.#rank(await group.memberCapabilities());
     // The methods of a canary must not run before its migrations, and those would prevent its withdrawal.
     const mustLeave = own === Rank.canary && better.length > 0 && !isServing;
     for (const { id } of better) {
@@ -69,9 +50,6 @@ export class SchemaLeader {
         await this.#transfer(id);
       }
     }
-    // A voter that is restarting may fit better, or complete the majority for a canary's migrations.
-    const hasHeardEnough =
-      own === Rank.canary ? responses.length === replicas.length : isMajority(responses.length);
     if (mustLeave || (!isServing && !hasHeardEnough)) {
       throw context.retry();
     }
@@ -82,7 +60,7 @@ export class SchemaLeader {
         "no available voter has all applied migrations, so older code serves the newer schema",
       );
     }
-    return own === Rank.canMigrate ? pendingOf(progress.capabilities) : [];
+    return own === Rank.canMigrate ? pending : [];
   }
 
   /**
@@ -109,6 +87,48 @@ export class SchemaLeader {
         await this.#transfer(id);
       }
     }
+  }
+
+  #avoidPreviousLeader(): void {
+    const context = this.#context;
+    const { group } = context;
+    if (this.#term !== group.term) {
+      this.#term = group.term;
+      this.#avoidedUntilMs.set(group.previousLeaderId, context.nowMs() + AVOID_MS);
+    }
+  }
+
+  #rank(members: ReadonlyMap<number, readonly string[] | null>): Ranking {
+    const { group, replica } = this.#context;
+    const { progress } = replica;
+    const { voters, witnesses = [] } = group.configuration;
+    const replicas = voters.filter((id) => !witnesses.includes(id));
+    const responses = replicas.flatMap((id) => {
+      const capabilities = members.get(id) ?? null;
+      return capabilities === null ? [] : { id, capabilities };
+    });
+    // A group with a witness continues with one replica.
+    const isMajority = (count: number): boolean => 2 * (count + witnesses.length) > voters.length;
+    const isShared = (migration: string): boolean =>
+      isMajority(responses.filter(({ capabilities }) => capabilities.includes(migration)).length);
+    const pendingOf = (capabilities: readonly string[]): string[] =>
+      capabilities.filter((each) => isMigration(each) && !progress.enabled.has(each));
+    const rankOf = (capabilities: readonly string[]): number => {
+      const fit = fitOf(capabilities, progress.enabled);
+      if (fit !== Fit.newer) {
+        return fit === Fit.exact ? Rank.exact : Rank.older;
+      }
+      return pendingOf(capabilities).every(isShared) ? Rank.canMigrate : Rank.canary;
+    };
+    const own = rankOf(progress.capabilities);
+    const better = responses
+      .map(({ id, capabilities }) => ({ id, rank: rankOf(capabilities) }))
+      .filter(({ rank }) => rank > own)
+      .toSorted((a, b) => b.rank - a.rank);
+    // A voter that is restarting may fit better, or complete the majority for a canary's migrations.
+    const hasHeardEnough =
+      own === Rank.canary ? responses.length === replicas.length : isMajority(responses.length);
+    return { own, better, hasHeardEnough, pending: pendingOf(progress.capabilities) };
   }
 
   #mayTake(id: number, isServing: boolean): boolean {

@@ -1,15 +1,8 @@
 import type { LeaderTasks, LeaderTerm } from "@dt/cluster/internal";
-import {
-  CHECKED,
-  EFFECTS,
-  Fit,
-  hasSame,
-  isMethod,
-  isMigration,
-  migrationCapability,
-} from "../replica/capabilities.ts";
+import { CHECKED, EFFECTS, Fit, hasSame, isMethod, isMigration } from "../replica/capabilities.ts";
 import { DECLINED, encodeJson, EntryKind, failureOf, type Upgrade } from "../replica/entries.ts";
-import { usesForeignKeys } from "../sqlite/sql-rules.ts";
+import { migrationMs } from "./long-work.ts";
+import { MigrationPlan } from "./migration-plan.ts";
 import { SchemaLeader } from "./schema-leader.ts";
 import type { ShardContext } from "./shard-context.ts";
 
@@ -28,6 +21,9 @@ export class Upgrader {
   readonly #context: ShardContext;
   readonly #migrate: (upgrade: Upgrade) => Promise<Buffer>;
   readonly #schemaLeader: SchemaLeader;
+  readonly #plan: MigrationPlan;
+  /** Calls wait from a rehearsal until its last entry, because a write could make a later migration fail. */
+  #holdsCalls = false;
   #attempt: Promise<void> | null = null;
   #retryMs = -Infinity;
   /** Why the migrations failed when this node last ran them; null if they did not. */
@@ -42,6 +38,7 @@ export class Upgrader {
     this.#context = context;
     this.#migrate = migrate;
     this.#schemaLeader = new SchemaLeader(context);
+    this.#plan = new MigrationPlan(context);
     this.tasks = context.leaderTasks("upgrade attempt failed");
     this.tasks.add((term) => this.#poll(term));
   }
@@ -49,7 +46,7 @@ export class Upgrader {
   /** Whether this node leads, and has done what it can do in this term to match the state to its version. */
   get isSettled(): boolean {
     const { group } = this.#context;
-    return this.#settledTerm === group.term && group.isLeader;
+    return this.#settledTerm === group.term && group.isLeader && !this.#holdsCalls;
   }
 
   /** Makes an attempt, or joins the one in progress. Rejects with a `RaftError` such as DT_RAFT_NOT_LEADER. */
@@ -67,14 +64,12 @@ export class Upgrader {
   migrationProblem(): string | null {
     const context = this.#context;
     const { group, replica, logger } = context;
-    const { progress, effects } = replica;
+    const { progress } = replica;
     // A new group enables its log format before it can try a migration.
     if (progress.isNew && !progress.hasEffects && replica.service.database !== undefined) {
       return "its migrations have not run";
     }
-    const [upgrade] =
-      progress.hasEffects && progress.fit === Fit.newer ? this.#split(progress.pending()) : [];
-    if (upgrade === undefined || effects === null) {
+    if (!progress.hasEffects || progress.fit !== Fit.newer) {
       return null;
     }
     if (group.isLeader) {
@@ -83,18 +78,18 @@ export class Upgrader {
     if (context.nowMs() < this.#rehearseMs) {
       return this.#failure;
     }
-    const hasRun = effects.prepare(group.timeMs(), upgrade.foreignKeys, (run) => {
-      const failure = failureOf(
-        Buffer.from(run({ name: "a migration", upgrade }, context.drawSeed()).outcome.result),
-      );
-      this.#failure = failure && `a migration failed with ${failure.join(": ")}`;
-      this.#rehearseMs = failure === null ? Infinity : context.nowMs() + RETRY_MS;
-      if (failure !== null) {
-        const facts = { groupId: group.groupId, code: failure[0], reason: failure[1] };
-        logger.error(facts, "a migration fails on this replica's data, so the node is not ready");
-      }
-    });
-    return hasRun ? this.#failure : "its migrations have not been tried";
+    const result = this.#plan.rehearse(progress.pending());
+    if (result === null) {
+      return "its migrations have not been tried";
+    }
+    const failure = failureOf(result);
+    this.#failure = failure && `a migration failed with ${failure.join(": ")}`;
+    this.#rehearseMs = failure === null ? Infinity : context.nowMs() + RETRY_MS;
+    if (failure !== null) {
+      const facts = { groupId: group.groupId, code: failure[0], reason: failure[1] };
+      logger.error(facts, "a migration fails on this replica's data, so the node is not ready");
+    }
+    return this.#failure;
   }
 
   async #poll(term: LeaderTerm): Promise<void> {
@@ -176,51 +171,64 @@ export class Upgrader {
     }
   }
 
-  /** Enables capabilities in their order. Stops at a migration that fails. */
+  /** Enables capabilities in their order, unless a migration among them fails. */
   async #enable(capabilities: readonly string[]): Promise<void> {
     const context = this.#context;
     const { group, replica, logger } = context;
-    const { groupId } = group;
-    for (const upgrade of this.#split(capabilities)) {
-      const { enables } = upgrade;
-      const result = await (replica.progress.hasEffects || enables.some((each) => isMigration(each))
-        ? this.#migrate(upgrade)
-        : context.propose(EntryKind.upgrade, encodeJson(enables)));
-      const failure = failureOf(result);
-      if (result === DECLINED) {
-        throw context.retry();
+    try {
+      for (let pending = capabilities; pending.length > 0;) {
+        const [upgrade, next] = this.#plan.split(pending) as [Upgrade, Upgrade?];
+        if (next !== undefined && !this.#holdsCalls) {
+          this.#holdsCalls = true;
+          if (this.#hasFailed(await this.#rehearse(pending))) {
+            return;
+          }
+          continue;
+        }
+        const { enables } = upgrade;
+        const { revision } = this.#plan;
+        const result = await (replica.progress.hasEffects ||
+        enables.some((each) => isMigration(each))
+          ? this.#migrate(upgrade)
+          : context.propose(EntryKind.upgrade, encodeJson(enables)));
+        if (revision !== this.#plan.revision && failureOf(result) !== null) {
+          continue;
+        }
+        if (this.#hasFailed(result)) {
+          return;
+        }
+        logger.info({ groupId: group.groupId, enabled: enables }, "service upgraded");
+        pending = pending.slice(enables.length);
       }
-      if (failure !== null) {
-        this.obstacle = `a migration failed with ${failure.join(": ")}`;
-        this.#failure = this.obstacle;
-        this.#retryMs = context.nowMs() + RETRY_MS;
-        logger.error({ groupId, code: failure[0], reason: failure[1] }, "migration failed");
-        return;
-      }
-      logger.info({ groupId, enabled: enables }, "service upgraded");
+    } finally {
+      this.#holdsCalls = false;
     }
   }
 
-  /** Migrations share an entry, unless one runs with foreign keys and the next without. */
-  #split(capabilities: readonly string[]): Upgrade[] {
-    const { service, progress, effects } = this.#context.replica;
-    const upgrades: { enables: string[]; foreignKeys: boolean }[] = [];
-    for (const capability of capabilities) {
-      const migration = service.migrations.find(
-        (each, at) => migrationCapability(each, at) === capability,
-      );
-      const last = upgrades.at(-1);
-      const mayDiffer =
-        migration !== undefined && effects !== null && (progress.isChecked || progress.hasEffects);
-      const foreignKeys = mayDiffer
-        ? usesForeignKeys(migration, progress.hasEffects)
-        : (last?.foreignKeys ?? true);
-      if (last?.foreignKeys === foreignKeys) {
-        last.enables.push(capability);
-      } else {
-        upgrades.push({ enables: [capability], foreignKeys });
-      }
+  async #rehearse(capabilities: readonly string[]): Promise<Buffer> {
+    const { group, replica } = this.#context;
+    // An empty upgrade waits for the writes in flight.
+    await this.#migrate({ enables: [], foreignKeys: true });
+    await group.postponeElections(migrationMs(replica.service.migrations, capabilities));
+    const result = this.#plan.rehearse(capabilities);
+    await group.postponeElections(group.options.electionTimeoutMaxMs);
+    return result ?? DECLINED;
+  }
+
+  /** Records and logs a failure. Throws DT_RAFT_NOT_LEADER if the attempt must be repeated. */
+  #hasFailed(result: Buffer): boolean {
+    const context = this.#context;
+    if (result === DECLINED) {
+      throw context.retry();
     }
-    return upgrades;
+    const failure = failureOf(result);
+    if (failure !== null) {
+      this.obstacle = `a migration failed with ${failure.join(": ")}`;
+      this.#failure = this.obstacle;
+      this.#retryMs = context.nowMs() + RETRY_MS;
+      const facts = { groupId: context.group.groupId, code: failure[0], reason: failure[1] };
+      context.logger.error(facts, "migration failed");
+    }
+    return failure !== null;
   }
 }

@@ -9,6 +9,7 @@ import {
   checkText,
   deniedReason,
   isSkipped,
+  keywordsOf,
   kindOf,
   type StatementKind,
 } from "./sql-rules.ts";
@@ -19,6 +20,7 @@ const MACHINE_FAULTS: ReadonlySet<number> = new Set([5, 7, 8, 9, 10, 11, 13, 14,
 /** CONSTRAINT and MISMATCH. */
 const VIOLATIONS: ReadonlySet<number> = new Set([19, 20]);
 const READONLY = 8;
+const EMPTY_BLOB = new Uint8Array(new ArrayBuffer(1), 0, 0);
 /** A full-text index does not match its content table. Statements cause that, so it occurs on every replica. */
 const CORRUPT_VTAB = 267;
 
@@ -38,6 +40,8 @@ interface Prepared {
   readonly statement: Sqlite.StatementSync;
   readonly text: string;
   readonly kind: StatementKind;
+  /** More statements follow the prepared one. */
+  readonly isScript: boolean;
   readsBigInts: boolean;
   returnsArrays: boolean;
 }
@@ -56,8 +60,16 @@ export class Connection {
   access: Access | null = null;
   /** The entry is in the format of 0.3.0, where `run` fails after it has inserted a rowid that is too large for a number. */
   isOldEntry = false;
+  /** The entry has the rules of `SQL_LEVEL`. */
+  hasSqlLevel = false;
+  /** A query may flush a full-text index, as one of `fts5vocab` does. */
+  mayFlush = false;
+  /** Receives each text of a migration before it runs, and may throw. */
+  onText: ((sql: string) => void) | null = null;
   /** The first fault of the machine since this was reset. The method's later statements fail with it too. */
   fault: Error | null = null;
+  /** An error that a replay would not repeat. It fails the write or the migration, even if that catches it. */
+  unreplayable: Error | null = null;
   /** A running checksum of the values of writes whose input is logged. SQL is deterministic here, so it covers every change. */
   checksum = 0;
   /** Receives the changing statements while the leader prepares a write. */
@@ -66,8 +78,10 @@ export class Connection {
   random: { draws: number } = { draws: 0 };
   readonly #statements = new Map<Query[0], Prepared>();
   /** Replayed statements are not checked, so methods must not share them. */
-  readonly #replayed = new Map<string, Sqlite.StatementSync>();
+  readonly #replayed = new Map<string, Prepared>();
   #changes: Sqlite.StatementSync | null = null;
+  /** What the last step did, as its entry stores it. */
+  #outcome = FAILS;
   #denied: string | null = null;
 
   constructor(path: string, isReadOnly: boolean) {
@@ -87,33 +101,22 @@ export class Connection {
 
   /** Runs the statements of a migration. */
   script(sql: string): void {
-    checkText(sql);
-    const { draws } = this.random;
-    try {
-      this.db.exec(sql);
-    } catch (error) {
-      throw this.#sort(error);
-    }
-    this.recording?.add(sql, draws, SUCCEEDS, []);
+    this.#checkText(sql, false);
+    this.#record(sql, null, "run", [], []);
   }
 
   /** Runs a logged statement. Calls `onDifference` unless it does what it did on the leader. Throws a fault of the machine. */
   replay(text: string, step: Step, onDifference: (what: string, cause?: unknown) => void): void {
     const [, draws, expected, ...values] = step;
     this.random.draws = draws;
-    let changes = SUCCEEDS;
+    let changes = FAILS;
     let cause: unknown;
     try {
-      if (expected === SUCCEEDS && values.length === 0) {
-        this.db.exec(text);
-      } else {
-        const done = this.#replayedStatement(text).run(
-          ...values.map((value) => toBound(restore(value))),
-        );
-        changes = expected === SUCCEEDS ? SUCCEEDS : Number(done.changes);
-      }
+      const isScript = expected === SUCCEEDS && values.length === 0;
+      const bound = values.map((value) => toExactBound(restore(value)));
+      this.#step(text, isScript ? null : this.#replayedStatement(text), "run", bound);
+      changes = this.#outcome;
     } catch (error) {
-      changes = FAILS;
       cause = this.#sort(error);
       if (this.fault !== null) {
         throw this.fault;
@@ -124,6 +127,17 @@ export class Connection {
         `${JSON.stringify(text.slice(0, 200))} ${describe(changes)} here, but ${describe(expected)} there`,
         cause,
       );
+    }
+  }
+
+  /** Runs dt's own statements during a method. */
+  unlimited<T>(work: () => T): T {
+    const { access } = this;
+    this.access = null;
+    try {
+      return work();
+    } finally {
+      this.access = access;
     }
   }
 
@@ -141,7 +155,8 @@ export class Connection {
       throw this.fault;
     }
     const { recording } = this;
-    const bound = values.map(toBound);
+    const isOldInput = this.access !== "read" && recording === null && !this.hasSqlLevel;
+    const bound = values.map(isOldInput ? toBound : toExactBound);
     if (this.access !== "read" && recording === null) {
       for (const value of bound) {
         this.checksum = crc32(
@@ -152,69 +167,129 @@ export class Connection {
     }
     try {
       const prepared = this.#statements.get(sql) ?? this.#prepare(sql);
+      if (prepared.isScript && recording !== null) {
+        return this.#runAsScript(prepared.text, how, values);
+      }
       if (recording === null || prepared.kind === "query") {
         const isWide = how === "run" && !this.isOldEntry;
-        const result = run(prepared, how, bound, isWide);
+        const result =
+          recording !== null && this.mayFlush
+            ? this.#runFlushing(prepared, how, bound, isWide)
+            : run(prepared, how, bound, isWide);
         return isWide ? narrow(result, how) : result;
       }
-      return narrow(this.#record(recording, prepared, how, values, bound), how);
+      return narrow(this.#record(prepared.text, prepared, how, values, bound), how);
     } catch (error) {
       throw this.#sort(error);
     }
   }
 
-  /** Returns integers as bigints, because a conversion that throws would look like a statement that has failed. */
+  /** A flush sets `changes()`, so the replay must flush where the query has. A savepoint does that. */
+  #runFlushing(...query: Parameters<typeof run>): unknown {
+    const total = (): unknown =>
+      this.unlimited(
+        () => this.#replayedStatement("SELECT total_changes() AS n").statement.get()?.["n"],
+      );
+    const before = total();
+    try {
+      return run(...query);
+    } finally {
+      if (total() !== before) {
+        this.unlimited(() => this.#record("SAVEPOINT flush; RELEASE flush", null, "run", [], []));
+      }
+    }
+  }
+
+  /** 0.4.0 has accepted several statements with a trigger among them, and its replicas have run all of them. */
+  #runAsScript(text: string, how: How, values: SqlValue[]): unknown {
+    if (this.access !== "migration" || values.length > 0) {
+      throw new Error("a query must be one statement");
+    }
+    this.#record(text, null, how, [], []);
+    // It returns no rows, and the counts of its last change.
+    return this.#execute(["SELECT 1 WHERE 0"], how);
+  }
+
   #record(
-    recording: Recording,
-    prepared: Prepared,
+    text: string,
+    prepared: Prepared | null,
     how: How,
     values: SqlValue[],
     bound: Bound[],
   ): unknown {
-    recording.checkSize();
+    this.recording?.checkSize();
     const { draws } = this.random;
-    let changes = FAILS;
     try {
-      const result = run(prepared, how, bound, true);
-      if (prepared.kind === "other") {
-        changes = SUCCEEDS;
-      } else if (how === "run") {
-        changes = Number((result as Sqlite.StatementResultingChanges).changes);
-      } else {
-        this.#changes ??= this.db.prepare("SELECT changes() AS count");
-        changes = Number(this.#changes.get()?.["count"]);
+      return this.#step(text, prepared, how, bound);
+    } catch (error) {
+      // A replay denies nothing, and would run only the first statement of a script that has failed.
+      if (prepared === null || this.#denied !== null) {
+        this.unreplayable = this.#sort(error) as Error;
+        throw this.unreplayable;
       }
-      return result;
+      throw error;
     } finally {
-      recording.add(prepared.text, draws, changes, values);
+      this.recording?.add(text, draws, this.#outcome, values);
     }
+  }
+
+  /**
+   * Runs one step, on the leader and in the replay. `prepared` is null for a script. Returns integers as bigints, because a
+   * conversion that throws would look like a statement that has failed.
+   */
+  #step(text: string, prepared: Prepared | null, how: How, bound: Bound[]): unknown {
+    this.#outcome = FAILS;
+    const result = prepared === null ? this.db.exec(text) : run(prepared, how, bound, true);
+    if (prepared?.kind !== "rows") {
+      this.#outcome = SUCCEEDS;
+      if (this.access !== null) {
+        this.forgetStatements();
+      }
+    } else if (how === "run") {
+      this.#outcome = Number((result as Sqlite.StatementResultingChanges).changes);
+    } else {
+      this.#changes ??= this.db.prepare("SELECT changes() AS count");
+      this.#outcome = Number(this.#changes.get()?.["count"]);
+    }
+    return result;
+  }
+
+  #checkText(text: string, isSingle: boolean): void {
+    checkText(text, isSingle, this.hasSqlLevel && this.recording !== null);
+    this.onText?.(text);
   }
 
   #prepare(sql: Query[0]): Prepared {
     const text = typeof sql === "string" ? sql : sql.join("?");
-    checkText(text, true);
-    const prepared = {
-      statement: this.db.prepare(text),
-      text,
-      kind: kindOf(text),
-      readsBigInts: false,
-      returnsArrays: false,
-    };
-    // A migration may do more than a write, so its statements must be checked again there.
-    if (this.access === "read" || this.access === "write") {
+    this.#checkText(text, true);
+    const prepared = this.#compile(text);
+    // A migration may do more than a write. Only a recorded one is sure to end before the next write, which clears the cache.
+    if (this.access === "read" || this.access === "write" || this.recording !== null) {
       keep(this.#statements, sql, prepared);
     }
     return prepared;
   }
 
-  #replayedStatement(text: string): Sqlite.StatementSync {
-    let statement = this.#replayed.get(text);
-    if (statement === undefined) {
-      statement = this.db.prepare(text);
-      statement.setReadBigInts(true);
-      keep(this.#replayed, text, statement);
+  #replayedStatement(text: string): Prepared {
+    let prepared = this.#replayed.get(text);
+    if (prepared === undefined) {
+      prepared = this.#compile(text);
+      keep(this.#replayed, text, prepared);
     }
-    return statement;
+    return prepared;
+  }
+
+  #compile(text: string): Prepared {
+    const statement = this.db.prepare(text);
+    const isScript = /[^\s;]/u.test(keywordsOf(text.slice(statement.sourceSQL.length)));
+    return {
+      statement,
+      text,
+      kind: kindOf(text),
+      isScript,
+      readsBigInts: false,
+      returnsArrays: false,
+    };
   }
 
   #sort(cause: unknown): unknown {
@@ -283,6 +358,15 @@ function describe(changes: number): string {
     return "failed";
   }
   return changes === SUCCEEDS ? "succeeded" : `changed ${changes} rows`;
+}
+
+/** Node 24.11 reads an empty blob as an array without memory, and binds such an array as NULL. */
+export function withMemory<Value>(value: Value): Value | Uint8Array<ArrayBuffer> {
+  return value instanceof Uint8Array && value.length === 0 ? EMPTY_BLOB : value;
+}
+
+function toExactBound(value: SqlValue): Bound {
+  return withMemory(toBound(value));
 }
 
 /** `node:sqlite` binds every number as a real, so a text column would store 1 as "1.0". */

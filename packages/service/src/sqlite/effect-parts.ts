@@ -16,14 +16,16 @@ export class EffectParts {
     this.#db.prepare("REPLACE INTO _dt_service VALUES (?, ?)").run(`part ${seed} ${number}`, bytes);
   }
 
-  /** Null if a part is missing. */
-  join(seed: string, count: number): Buffer | null {
+  hasAll(seed: string, count: number): boolean {
+    const query = this.#db.prepare("SELECT count(*) AS count FROM _dt_service WHERE key GLOB ?");
+    return query.get(`part ${seed} *`)?.["count"] === count;
+  }
+
+  *read(seed: string, count: number): Generator<Uint8Array> {
     const query = this.#db.prepare("SELECT value FROM _dt_service WHERE key = ?");
-    const parts = Array.from(
-      { length: count },
-      (_, at) => query.get(`part ${seed} ${at}`)?.["value"],
-    );
-    return parts.every((part) => part instanceof Uint8Array) ? Buffer.concat(parts) : null;
+    for (let at = 0; at < count; at++) {
+      yield query.get(`part ${seed} ${at}`)?.["value"] as Uint8Array;
+    }
   }
 
   clear(): void {

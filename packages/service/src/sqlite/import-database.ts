@@ -1,12 +1,20 @@
 import { isUtf8 } from "node:buffer";
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, existsSync, statSync } from "node:fs";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { loadSqlite } from "./connection.ts";
 import type { Database } from "./database.ts";
+import { wordsOf } from "./sql-rules.ts";
 import { quote } from "./tables.ts";
 
-/** The rows of one INSERT have about this many values. */
+/** The rows of one INSERT have about this many values. Text and blobs count as one more value per `VALUE_BYTES`. */
 const BATCH_VALUES = 1000;
+const VALUE_BYTES = 64;
+/** These virtual tables only show other data. */
+const WITHOUT_ROWS = /^(?:fts5vocab|fts4aux|fts3tokenize)$/u;
+const TIME_ZONE =
+  /\b(?:date|time|datetime|julianday|unixepoch|strftime)\s*\((?:[^()]|\([^()]*\))*,\s*'(?:localtime|utc)'/iu;
+/** The file of each migration that `importDatabase` has created. */
+const PATHS = new WeakMap<object, string>();
 /** Tables come first. Triggers must not run for the copied rows. A virtual table creates its shadow tables itself. */
 const OBJECTS = `
   SELECT object.name, object.type, sql, wr FROM sqlite_schema AS object LEFT JOIN pragma_table_list AS list USING (name)
@@ -16,14 +24,14 @@ const OBJECTS = `
 /**
  * Creates a migration that copies the schema and the rows of a SQLite file, for a service with `database`. Make it the first
  * one. Every node needs the file until the migration has run, and never opens it afterwards. `simulateService` and a new cluster need it again.
- * Like any migration, it may log 64 MiB. Each shard gets all rows.
+ * The file may have any size. Each shard gets all rows.
  *
- * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers and full-text tables. It fails, and the node
+ * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, and full-text tables with their settings. It fails, and the node
  * logs why, if the file breaks a foreign key or the rules for SQL in the service reference, or has a contentless
  * full-text table or text that is not UTF-8.
  */
 export function importDatabase(path: string): (db: Database) => void {
-  return (db) => {
+  const migration = (db: Database): void => {
     // This text lets the rows arrive in any order. Their foreign keys are checked at the end.
     db.run("PRAGMA foreign_keys = OFF");
     // SQLite's own error names neither the file nor the cause.
@@ -32,14 +40,18 @@ export function importDatabase(path: string): (db: Database) => void {
     try {
       source.exec("BEGIN");
       for (const { name, type, sql, wr } of source.prepare(OBJECTS).all()) {
-        if (/^CREATE VIRTUAL\b.*\bcontent\s*=\s*(?:''|"")/isu.test(String(sql))) {
-          throw new Error(
-            `${String(name)} is a contentless full-text table, which cannot be copied`,
-          );
-        }
+        checkDefinition(String(name), String(sql));
         db.run(String(sql));
-        if (type === "table") {
-          copyRows(source, db, String(name), wr === 0n);
+        const module = /^CREATE VIRTUAL\b.*?\bUSING\s+(\w+)/isu
+          .exec(wordsOf(String(sql)))?.[1]
+          ?.toLowerCase();
+        if (module === "fts5") {
+          copySettings(source, db, String(name));
+        }
+        if (type === "table" && !WITHOUT_ROWS.test(module ?? "")) {
+          const language =
+            module === "fts4" ? /\blanguageid\s*=\W*(\w+)/iu.exec(String(sql)) : null;
+          copyRows(source, db, String(name), wr === 0n, language?.[1]);
         }
       }
       if (db.get("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'") !== undefined) {
@@ -50,12 +62,47 @@ export function importDatabase(path: string): (db: Database) => void {
       source.close();
     }
   };
+  PATHS.set(migration, path);
+  return migration;
 }
 
-function copyRows(source: DatabaseSync, db: Database, table: string, hasRowid: boolean): void {
+/** The size of the file that a migration imports, or 0. */
+export function importedBytes(migration: string | object): number {
+  const path = PATHS.get(migration as object);
+  return path !== undefined && existsSync(path) ? statSync(path).size : 0;
+}
+
+function checkDefinition(name: string, sql: string): void {
+  if (/^CREATE VIRTUAL\b.*\bcontent\s*=\s*(?:''|"")/isu.test(sql)) {
+    throw new Error(`${name} is a contentless full-text table, which cannot be copied`);
+  }
+  // Reads may use the time zone.
+  if (!sql.startsWith("CREATE VIEW") && TIME_ZONE.test(sql)) {
+    throw new Error(
+      `${name} uses the modifier localtime or utc, which would fail its writes; remove it from the file`,
+    );
+  }
+}
+
+function copySettings(source: DatabaseSync, db: Database, table: string): void {
+  const settings = source.prepare(
+    `SELECT k, v FROM ${quote(`${table}_config`)} WHERE k <> 'version'`,
+  );
+  for (const { k, v } of settings.all()) {
+    db.run(`INSERT INTO ${quote(table)} (${quote(table)}, rank) VALUES (?, ?)`, k, v);
+  }
+}
+
+function copyRows(
+  source: DatabaseSync,
+  db: Database,
+  table: string,
+  hasRowid: boolean,
+  hiddenColumn: string | null = null,
+): void {
   const stored = source
-    .prepare("SELECT name FROM pragma_table_xinfo(?) WHERE hidden = 0")
-    .all(table);
+    .prepare("SELECT name FROM pragma_table_xinfo(?) WHERE hidden = 0 OR name = ?")
+    .all(table, hiddenColumn);
   const columns = [
     ...(hasRowid ? ["_rowid_"] : []),
     ...stored.map(({ name }) => quote(String(name))),
@@ -71,6 +118,7 @@ function copyRows(source: DatabaseSync, db: Database, table: string, hasRowid: b
       ...rows.flat(),
     );
   };
+  let size = 0;
   let hasReplacement = false;
   for (const row of select.iterate()) {
     const values = Object.values(row);
@@ -78,12 +126,21 @@ function copyRows(source: DatabaseSync, db: Database, table: string, hasRowid: b
       (value) => typeof value === "string" && value.includes("\uFFFD"),
     );
     batch.push(values);
-    if (batch.length * columns.length >= BATCH_VALUES) {
+    for (const value of values) {
+      size +=
+        1 +
+        (typeof value === "string" || value instanceof Uint8Array ? value.length / VALUE_BYTES : 0);
+    }
+    if (size >= BATCH_VALUES) {
+      size = 0;
       insert();
     }
   }
   if (batch.length > 0) {
     insert();
+  }
+  if (source.prepare("SELECT char(0) AS text").get()?.["text"] === "") {
+    columns.forEach((column) => checkNul(source, quote(table), column));
   }
   if (hasReplacement && source.prepare("PRAGMA encoding").get()?.["encoding"] === "UTF-8") {
     columns.forEach((column) => checkText(source, quote(table), column));
@@ -101,6 +158,14 @@ function checkText(source: DatabaseSync, table: string, column: string): void {
         `${table}.${column} has text that is not UTF-8; convert it, or store it as a blob`,
       );
     }
+  }
+}
+
+/** Node 24.11 reads text only up to a NUL character. The names must be quoted. */
+function checkNul(source: DatabaseSync, table: string, column: string): void {
+  const sql = `SELECT 1 FROM ${table} WHERE typeof(${column}) = 'text' AND instr(${column}, char(0))`;
+  if (source.prepare(sql).get() !== undefined) {
+    throw new Error(`${table}.${column} has text with a NUL character; import it with Node 26`);
   }
 }
 

@@ -3,6 +3,7 @@ import { Rejection, TOO_LARGE } from "../errors.ts";
 import type { SqlValue } from "./database.ts";
 
 const MAX_BYTES = 64 << 20;
+const SEGMENT_BYTES = 256 << 10;
 /** About what the numbers and the punctuation of a step or a value take. */
 const ITEM_BYTES = 8;
 
@@ -17,12 +18,24 @@ type Stored = string | number | boolean | null | readonly [type: "i" | "r" | "b"
 /** One changing statement: the position of its text, the random values drawn before it, the rows that it changed, and its values. */
 export type Step = readonly [text: number, draws: number, changes: number, ...values: Stored[]];
 
+export type Segment = readonly [texts: readonly string[], steps: readonly Step[]];
+
+interface SegmentSink {
+  add(segment: Segment): void;
+}
+
 /** Collects the changing statements of one write or upgrade. */
 export class Recording {
   readonly texts: string[] = [];
   readonly steps: Step[] = [];
   #positions: Map<string, number> | null = null;
   #bytes = 0;
+  readonly #sink: SegmentSink | undefined;
+
+  /** With a sink, the size has no limit, and `texts` and `steps` hold only the last segment. */
+  constructor(sink?: SegmentSink) {
+    this.#sink = sink;
+  }
 
   add(text: string, draws: number, changes: number, values: readonly SqlValue[]): void {
     const step: [number, number, number, ...Stored[]] = [this.#positionOf(text), draws, changes];
@@ -36,13 +49,21 @@ export class Recording {
     this.steps.push(step);
   }
 
-  /** Throws DT_SERVICE_TOO_LARGE. */
+  /** Moves a full segment to the sink. Without one, throws DT_SERVICE_TOO_LARGE. */
   checkSize(): void {
-    if (this.#bytes > MAX_BYTES) {
+    if (this.#sink !== undefined && this.#bytes > SEGMENT_BYTES) {
+      this.flush();
+    } else if (this.#bytes > MAX_BYTES) {
       const message =
         "the statements and their values exceed 64 MiB; split the work, or do it in one statement";
       throw new Rejection(TOO_LARGE, message);
     }
+  }
+
+  flush(): void {
+    this.#sink?.add([this.texts, this.steps]);
+    this.texts.length = this.steps.length = this.#bytes = 0;
+    this.#positions = null;
   }
 
   #positionOf(text: string): number {
@@ -62,7 +83,7 @@ export class Recording {
 
 function store(value: SqlValue): Stored {
   if (typeof value === "bigint") {
-    return ["i", String(value)];
+    return Number.isSafeInteger(Number(value)) ? Number(value) : ["i", String(value)];
   }
   if (typeof value === "number" && !Number.isFinite(value)) {
     return ["r", String(value)];

@@ -3,6 +3,7 @@ import type { DatabaseSync, SQLInputValue, SQLOutputValue, StatementSync } from 
 import type { WriteStart } from "../replica/backend.ts";
 import { loadSqlite } from "./connection.ts";
 import { keywordsOf } from "./sql-rules.ts";
+import { TimeGuard } from "./time-guard.ts";
 
 const MAX_BLOB_BYTES = 1 << 20;
 /** The date functions, with the positions of their time values. */
@@ -22,8 +23,8 @@ const statements = new Map<string, StatementSync>();
 
 /**
  * Replaces SQLite's clock and random numbers with values that derive from the log entry, also in column defaults and triggers.
- * A function cannot tell whether it runs for an index or a generated column, which must not depend on the time. So a date
- * function that one of them uses rejects 'now' everywhere.
+ * An index or a generated column must not depend on the time, which `TimeGuard` ensures. Below `SQL_LEVEL`, a date function that
+ * one of them uses rejects 'now' everywhere instead.
  */
 export class ReplicatedFunctions {
   /** The number of random values that the current write has drawn. */
@@ -35,9 +36,12 @@ export class ReplicatedFunctions {
   #indexed: ReadonlySet<string> = new Set();
   /** The date functions that have read the clock in the current write. */
   readonly #timed = new Set<string>();
+  readonly #guard: TimeGuard;
+  #isGuarded = false;
 
   constructor(db: DatabaseSync) {
     this.#db = db;
+    this.#guard = new TimeGuard(db, () => this.#timed.size > 0);
     db.function("random", () => this.#bytes(8).readBigInt64BE());
     db.function("randomblob", (length) =>
       this.#bytes(Math.max(1, Math.trunc(Number(length)) || 1)),
@@ -57,7 +61,9 @@ export class ReplicatedFunctions {
   }
 
   /** Starts the next entry. */
-  reset({ seed, timestampMs }: WriteStart): void {
+  reset({ seed, timestampMs }: WriteStart, hasSqlLevel: boolean, isMigration: boolean): void {
+    this.#isGuarded = hasSqlLevel;
+    this.#guard.setTriggers(hasSqlLevel && !isMigration);
     this.#seed = seed;
     this.#timestampMs = timestampMs;
     this.draws = 0;
@@ -72,15 +78,22 @@ export class ReplicatedFunctions {
   }
 
   readSchema(): void {
-    this.#indexed = indexedFunctions(this.#db);
+    const uses = indexedFunctions(this.#db);
+    this.#indexed = new Set(uses.map(({ name }) => name));
+    this.#guard.watch([...new Set(uses.map(({ table }) => table))]);
   }
 
   /** Throws if the current migration may have stored the time in an index or a generated column. */
   checkMigration(): void {
-    const name = [...indexedFunctions(this.#db)].find((each) => this.#timed.has(each));
-    if (name !== undefined) {
-      throw timeInIndex(name);
+    const use = indexedFunctions(this.#db).find(({ name }) => this.#timed.has(name));
+    if (use === undefined) {
+      return;
     }
+    if (!this.#isGuarded) {
+      throw timeInIndex(use.name);
+    }
+    this.readSchema();
+    this.#guard.checkAllRows();
   }
 
   #bytes(outputLength: number): Buffer {
@@ -114,7 +127,7 @@ export class ReplicatedFunctions {
     }
     const readsClock = args.some((value, at) => value !== given[at]);
     if (readsClock && mayBeIndexed) {
-      if (this.#indexed.has(name)) {
+      if (!this.#isGuarded && this.#indexed.has(name)) {
         throw timeInIndex(name);
       }
       this.#timed.add(name);
@@ -136,20 +149,21 @@ function timeInIndex(name: string): Error {
   );
 }
 
-function indexedFunctions(db: DatabaseSync): Set<string> {
+function indexedFunctions(db: DatabaseSync): { table: string; name: string }[] {
   const rows = db
     .prepare(
-      "SELECT type, sql FROM sqlite_schema WHERE type IN ('index', 'table') AND sql NOT NULL",
+      "SELECT type, tbl_name, sql FROM sqlite_schema WHERE type IN ('index', 'table') AND sql NOT NULL",
     )
     .all();
-  const expressions = rows.flatMap(({ type, sql }) => {
+  return rows.flatMap(({ type, tbl_name: table, sql }) => {
     // A function's name may be quoted.
     const text = keywordsOf(String(sql).replaceAll(/["`[](\w+)["`\]]/gu, " $1 "));
-    return type === "index" ? text.slice(text.indexOf("(")) : generatedValues(text);
+    const expressions =
+      type === "index" ? text.slice(text.indexOf("(")) : generatedValues(text).join();
+    return Object.keys(TIME_VALUES)
+      .filter((name) => new RegExp(`\\b${name}\\s*\\(`, "iu").test(expressions))
+      .map((name) => ({ table: String(table), name }));
   });
-  const isUsed = (name: string): boolean =>
-    expressions.some((text) => new RegExp(`\\b${name}\\s*\\(`, "iu").test(text));
-  return new Set(Object.keys(TIME_VALUES).filter(isUsed));
 }
 
 /** The expressions in `AS (...)` of a table's definition. */

@@ -27,16 +27,17 @@ const LOCAL_TABLES = /^(?:_dt_|dbstat$|sqlite_dbpage$)/iu;
 
 /**
  * Throws for SQL that would reach beyond its own call. One transaction holds a batch of calls, so a statement must neither end
- * it nor make its commit fail.
+ * it nor make its commit fail. With `mayDefer`, the caller checks deferred foreign keys.
  */
-export function checkText(sql: string, isSingle: boolean = false): void {
+export function checkText(sql: string, isSingle: boolean = false, mayDefer: boolean = false): void {
   const keywords = keywordsOf(sql);
   if (/\bROLLBACK\b/iu.test(keywords)) {
     throw new Error("ROLLBACK is not allowed; use ABORT, or throw to undo the call");
   }
-  if (/\bINITIALLY\s+DEFERRED\b/iu.test(keywords)) {
+  if (!mayDefer && /\bINITIALLY\s+DEFERRED\b/iu.test(keywords)) {
     throw new Error("deferred foreign keys are not allowed");
   }
+  // The body of a trigger has semicolons, so only SQLite can tell where such a statement ends.
   if (isSingle && /;\s*[^\s;]/u.test(keywords) && !/\bTRIGGER\b/iu.test(keywords)) {
     throw new Error("a query must be one statement");
   }
@@ -45,6 +46,11 @@ export function checkText(sql: string, isSingle: boolean = false): void {
 /** Removes what is not a keyword, a name or punctuation. */
 export function keywordsOf(sql: string): string {
   return sql.replaceAll(NOT_KEYWORDS, " ");
+}
+
+/** Like `keywordsOf`, but keeps a quoted word without its quotes. */
+export function wordsOf(sql: string): string {
+  return sql.replaceAll(NOT_KEYWORDS, (text) => ` ${/^['"`[](\w+).$/u.exec(text)?.[1] ?? ""} `);
 }
 
 export function kindOf(sql: string): StatementKind {
@@ -60,12 +66,12 @@ export function kindOf(sql: string): StatementKind {
 }
 
 /**
- * Whether a migration runs with foreign key actions. SQLite can turn them off only before a transaction, so the text of the
- * script or the function decides. With `protectsChildren`, dropping a table never deletes the rows that refer to it.
+ * Whether this text leaves foreign key actions on. With `protectsChildren`, dropping a table never deletes the rows that refer to it.
  */
 export function usesForeignKeys(migration: unknown, protectsChildren: boolean): boolean {
   const text = String(migration);
-  const isTurnedOff = /\bPRAGMA\s+foreign_keys\s*[=(]\s*['"]?(?:OFF|FALSE|NO|0)\b/iu.test(text);
+  const isTurnedOff =
+    /\bPRAGMA\s+(?:\w+\s*\.\s*)?foreign_keys\s*[=(]\s*['"]?(?:OFF|FALSE|NO|0)\b/iu.test(text);
   return !isTurnedOff && !(protectsChildren && /\bDROP\s+TABLE\b/iu.test(text));
 }
 

@@ -1,31 +1,40 @@
 // Hot path: per write. Bench: apps/bench service.
-import { join } from "node:path";
+import { mkdirSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { StateStore, StoreRecord, StoreRecords } from "@dt/raft";
 import { ServiceError, Status } from "@dt/rpc";
 import { CONSTRAINT, Rejection, UNAVAILABLE } from "../errors.ts";
-import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
+import {
+  type Backend,
+  type Migration,
+  SQL_LEVEL,
+  type Storage,
+  type WriteStart,
+} from "../replica/backend.ts";
 import { EntryKind } from "../replica/entries.ts";
 import type { Progress } from "../replica/progress.ts";
 import { Connection } from "./connection.ts";
 import type { Database } from "./database.ts";
 import { EffectParts } from "./effect-parts.ts";
-import type { Recording, Step } from "./recording.ts";
+import { ForeignKeys, PROBE_TABLES } from "./foreign-keys.ts";
+import type { Recording, Segment } from "./recording.ts";
 import { ReplicatedFunctions } from "./replicated-functions.ts";
 import { removeCopies, restoreDatabase, streamDatabase } from "./snapshots.ts";
-import { addRowidGuards, checksumTables, dropRowidGuards } from "./tables.ts";
+import { usesForeignKeys, wordsOf } from "./sql-rules.ts";
+import { addRowidGuards, checksumTables, dropRowidGuards, quote } from "./tables.ts";
 
 /** `_dt_raft` has the group's records, which belong to this replica. `_dt_service` has the `Progress`, which snapshots carry. */
 const SETUP = `
-  PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA temp_store = MEMORY; PRAGMA journal_size_limit = 16777216;
+  PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA journal_size_limit = 16777216;
   CREATE TABLE IF NOT EXISTS _dt_raft (key TEXT PRIMARY KEY, value BLOB) WITHOUT ROWID;
-  CREATE TABLE IF NOT EXISTS _dt_service (key TEXT PRIMARY KEY, value) WITHOUT ROWID;
-  CREATE TEMP TABLE _dt_rowid (id INTEGER PRIMARY KEY)`;
+  CREATE TABLE IF NOT EXISTS _dt_service (key TEXT PRIMARY KEY, value) WITHOUT ROWID`;
+const TEMP_TABLES = `CREATE TEMP TABLE _dt_rowid (id INTEGER PRIMARY KEY); ${PROBE_TABLES}`;
 /** One synced change also makes all earlier commits durable. */
 const SYNC =
   "INSERT INTO _dt_service VALUES ('syncs', 1) ON CONFLICT DO UPDATE SET value = value + 1";
 
-const FIND_ORPHAN = 'SELECT "table" AS child, parent FROM pragma_foreign_key_check LIMIT 1';
+const FIND_VOCABULARY = "SELECT 1 FROM sqlite_schema WHERE sql LIKE '%fts5vocab%'";
 
 const STATEMENTS = {
   begin: "BEGIN IMMEDIATE",
@@ -41,6 +50,13 @@ const STATEMENTS = {
   save: "REPLACE INTO _dt_service VALUES ('progress', ?)",
 };
 
+/** As the first step, it starts the replay of 0.4.0 as the leader's run has started. A savepoint flushes full-text indexes. */
+export const START_STEP: string = [
+  STATEMENTS.savepoint,
+  STATEMENTS.release,
+  STATEMENTS.resetRowid,
+].join(";");
+
 /** Keeps the state in a SQLite file. A batch of entries is one transaction, and each run of a method is a savepoint in it. */
 export class SqliteBackend implements Backend {
   readonly state: Database;
@@ -48,6 +64,10 @@ export class SqliteBackend implements Backend {
   readonly remedy: string;
   readonly parts: EffectParts;
   readonly path: string;
+  /** The migrations whose trial has shown that they must run without foreign key actions. */
+  readonly withoutForeignKeys: Set<Migration>;
+  readonly #isCopy: boolean;
+  readonly #foreignKeys: ForeignKeys;
   readonly #writer: Connection;
   /** Sees only committed batches, and cannot write. */
   readonly #reader: Connection;
@@ -57,18 +77,25 @@ export class SqliteBackend implements Backend {
   /** The open transaction may have changed the schema. */
   #hasMigrated = false;
   #hasForeignKeys = true;
+  #isTrial = false;
+  #hasTempFiles = false;
+  #hasSetTempDirectory = false;
 
-  constructor(directory: string) {
+  constructor(directory: string, original?: SqliteBackend) {
+    this.#isCopy = original !== undefined;
+    this.withoutForeignKeys = original?.withoutForeignKeys ?? new Set();
     this.path = join(directory, "state.db");
     removeCopies(this.path);
+    this.removeCopy();
     this.#writer = new Connection(this.path, false);
     const { db } = this.#writer;
     try {
       this.#functions = new ReplicatedFunctions(db);
       this.#writer.random = this.#functions;
       db.exec(SETUP);
-      this.#functions.readSchema();
-      addRowidGuards(db);
+      this.#foreignKeys = new ForeignKeys(db);
+      this.#setTempFiles(false);
+      this.#readFeatures();
       // `run` returns the last rowid, which an input can make too large for a number.
       const prepared = Object.entries(STATEMENTS).map(
         ([name, sql]) => [name, db.prepare(sql)] as const,
@@ -123,62 +150,88 @@ export class SqliteBackend implements Backend {
     };
   }
 
+  /** Entries or a snapshot are being applied. */
+  get isBusy(): boolean {
+    return this.#writer.db.isTransaction || this.#isRestoring;
+  }
+
   tryOut(work: () => void, foreignKeys: boolean): boolean {
-    if (this.#writer.db.isTransaction || this.#isRestoring) {
+    if (this.isBusy) {
       return false;
     }
     try {
+      this.#isTrial = true;
       this.#setForeignKeys(foreignKeys);
       this.#sql.begin.run();
       work();
+      if (this.#isCopy) {
+        this.#sql.commit.run();
+      }
     } finally {
+      this.#isTrial = false;
       this.#rollBack();
     }
     return true;
   }
 
+  /** Opens a copy of the database, which keeps the changes of `tryOut`. */
+  copy(): SqliteBackend {
+    const directory = `${this.path}.trial`;
+    mkdirSync(directory);
+    const vacuum = this.#writer.db.prepare("VACUUM INTO ?");
+    vacuum.setReadBigInts(true);
+    vacuum.run(join(directory, "state.db"));
+    return new SqliteBackend(directory, this);
+  }
+
+  removeCopy(): void {
+    rmSync(`${this.path}.trial`, { recursive: true, force: true });
+  }
+
   /** Within `tryOut`: the next write adds its changing statements to `recording`. */
-  record(recording: Recording): void {
+  record(recording: Recording | null): void {
     this.#writer.recording = recording;
   }
 
-  /** Runs logged statements. They need no savepoint, because an error stops the replica or repeats the batch. */
+  /** Runs logged statements as the leader ran them. Below `SQL_LEVEL` they have no savepoint, as on a replica of 0.4.0. */
   replay(
     start: WriteStart,
-    texts: readonly string[],
-    steps: readonly Step[],
+    segments: Iterable<Segment>,
     isMigration: boolean,
     onDifference: (what: string, cause?: unknown) => void,
   ): void {
     const writer = this.#writer;
-    if (steps.length === 0) {
-      return;
-    }
-    this.#start(start, isMigration);
+    const hasSavepoint = hasSqlLevel(start);
+    this.#start(start, isMigration, hasSavepoint);
     writer.access = isMigration ? "replayed migration" : null;
-    for (const step of steps) {
-      writer.replay(texts[step[0]] as string, step, onDifference);
+    for (const [texts, steps] of segments) {
+      for (const step of steps) {
+        writer.replay(texts[step[0]] as string, step, onDifference);
+      }
     }
-    writer.access = null;
-    if (isMigration) {
-      addRowidGuards(writer.db);
-    }
+    this.#end(isMigration, hasSavepoint);
   }
 
   suspendForeignKeys(): void {
-    // The pragma has no effect inside a transaction.
-    this.#sql.rollback.run();
-    this.#setForeignKeys(false);
-    this.#sql.begin.run();
+    this.#restartWith(() => this.#setForeignKeys(false));
   }
 
   beginWrite(start: WriteStart, isMigration: boolean): void {
     const writer = this.#writer;
-    this.#sql.savepoint.run();
-    this.#start(start, isMigration);
-    writer.isOldEntry = typeof start.seed === "number";
+    this.#start(start, isMigration, true);
     const migration = writer.isOldEntry ? "old migration" : "migration";
     writer.access = isMigration ? migration : "write";
+  }
+
+  /** Call it after the last recorded statement. Throws unless the replicas can replay and commit the write. */
+  checkWrite(): void {
+    const writer = this.#writer;
+    if (writer.unreplayable !== null) {
+      throw writer.unreplayable;
+    }
+    if (this.#foreignKeys.mayDefer) {
+      writer.unlimited(() => this.#foreignKeys.checkDeferred());
+    }
   }
 
   migrate(migrations: Iterable<Migration>): void {
@@ -191,11 +244,7 @@ export class SqliteBackend implements Backend {
         this.#functions.allowInIndexes(false);
       }
       for (const migration of migrations) {
-        if (typeof migration === "string") {
-          writer.script(migration);
-        } else {
-          migration(this.state as never);
-        }
+        this.#runMigration(migration);
       }
     } finally {
       if (restricts) {
@@ -203,11 +252,12 @@ export class SqliteBackend implements Backend {
       }
     }
     this.#functions.checkMigration();
-    const orphan = this.#hasForeignKeys ? undefined : writer.db.prepare(FIND_ORPHAN).get();
-    if (orphan !== undefined) {
-      const { child, parent } = orphan;
-      const message = `FOREIGN KEY constraint failed: a row of ${String(child)} has no parent in ${String(parent)}`;
-      throw new Rejection(CONSTRAINT, message);
+    if (!this.#hasForeignKeys) {
+      this.#foreignKeys.checkAllRows();
+    }
+    if (writer.recording !== null) {
+      this.#foreignKeys.readSchema();
+      this.checkWrite();
     }
   }
 
@@ -226,10 +276,8 @@ export class SqliteBackend implements Backend {
     writer.access = null;
     if (failed !== null) {
       this.#sql.undo.run();
-    } else if (access !== "write") {
-      addRowidGuards(writer.db);
     }
-    this.#sql.release.run();
+    this.#end(failed === null && access !== "write", true);
     return failed === null ? (checksum + writer.checksum) >>> 0 : checksum;
   }
 
@@ -281,27 +329,117 @@ export class SqliteBackend implements Backend {
 
   #afterTransaction(): void {
     this.#setForeignKeys(true);
+    if (this.#hasTempFiles) {
+      this.#setTempFiles(false);
+    }
     if (this.#hasMigrated) {
       this.#hasMigrated = false;
       this.#readSchema();
     }
   }
 
-  #start(start: WriteStart, isMigration: boolean): void {
+  /** A trial with foreign keys fails before a statement that needs them off, and adds its migration to `withoutForeignKeys`. */
+  #runMigration(migration: Migration): void {
     const writer = this.#writer;
+    const protectsChildren = writer.recording !== null;
+    const isWatched = this.#isTrial && this.#hasForeignKeys && !writer.isOldEntry;
+    let mustRestart = false;
+    writer.onText = (sql) => {
+      mustRestart ||= isWatched && !usesForeignKeys(wordsOf(sql), protectsChildren);
+      if (mustRestart) {
+        throw new Error("the migration starts again without foreign keys");
+      }
+    };
+    try {
+      if (typeof migration === "string") {
+        writer.script(migration);
+      } else {
+        migration(this.state as never);
+      }
+    } catch (error) {
+      // 0.4.0 has decided by the function's text, so the statements before its DROP TABLE may rely on that.
+      mustRestart ||= isWatched && !usesForeignKeys(migration, protectsChildren);
+      if (!mustRestart) {
+        throw error;
+      }
+    } finally {
+      writer.onText = null;
+    }
+    if (mustRestart) {
+      this.withoutForeignKeys.add(migration);
+      throw new Rejection(CONSTRAINT, "the migration must run without foreign keys");
+    }
+  }
+
+  #start(start: WriteStart, isMigration: boolean, hasSavepoint: boolean): void {
+    const writer = this.#writer;
+    writer.isOldEntry = typeof start.seed === "number";
+    writer.hasSqlLevel = hasSqlLevel(start);
+    // A migration of 0.3.0 may share its transaction.
+    if (isMigration && !writer.isOldEntry) {
+      this.#restartWith(() => this.#setTempFiles(true));
+    }
+    this.#functions.reset(start, writer.hasSqlLevel, isMigration);
+    if (hasSavepoint) {
+      this.#sql.savepoint.run();
+    }
     this.#sql.resetRowid.run();
     if (isMigration) {
       writer.forgetStatements();
+      writer.mayFlush = true;
       this.#hasMigrated = true;
       dropRowidGuards(writer.db);
     }
-    this.#functions.reset(start);
+    writer.unreplayable = null;
     writer.fault = null;
     writer.checksum = 0;
   }
 
-  #readSchema(): void {
+  #end(hasMigrated: boolean, hasSavepoint: boolean): void {
+    this.#writer.access = null;
+    if (hasMigrated) {
+      addRowidGuards(this.#writer.db);
+    }
+    if (hasSavepoint) {
+      this.#sql.release.run();
+    }
+  }
+
+  /** Changes a setting that is fixed during a transaction. The transaction must not have changed anything yet. */
+  #restartWith(change: () => void): void {
+    this.#sql.rollback.run();
+    change();
+    this.#sql.begin.run();
+  }
+
+  /**
+   * A migration keeps its undo pages and its sorts in files, because they grow with the tables. The system's directory for them may be
+   * read-only or in memory. That setting belongs to the process, so one that exists stays. The change drops all temporary objects.
+   */
+  #setTempFiles(isOn: boolean): void {
+    const { db } = this.#writer;
+    if (
+      isOn
+        ? db.prepare("PRAGMA temp_store_directory").get() === undefined
+        : this.#hasSetTempDirectory
+    ) {
+      db.exec(`PRAGMA temp_store_directory = ${quote(isOn ? dirname(this.path) : "")}`);
+      this.#hasSetTempDirectory = isOn;
+    }
+    db.exec(`PRAGMA temp_store = ${isOn ? "FILE" : "MEMORY"}`);
+    this.#hasTempFiles = isOn;
+    db.exec(TEMP_TABLES);
+    addRowidGuards(db);
+  }
+
+  #readFeatures(): void {
+    this.#foreignKeys.readSchema();
     this.#functions.readSchema();
+    this.#writer.mayFlush = this.#writer.db.prepare(FIND_VOCABULARY).get() !== undefined;
+  }
+
+  #readSchema(): void {
+    this.#readFeatures();
     this.#writer.forgetStatements();
     this.#reader.forgetStatements();
     // A connection learns of a new schema only when a statement runs.
@@ -314,6 +452,10 @@ export class SqliteBackend implements Backend {
       this.#hasForeignKeys = isOn;
     }
   }
+}
+
+function hasSqlLevel({ seed, level = 0 }: WriteStart): boolean {
+  return level >= SQL_LEVEL && typeof seed === "string";
 }
 
 /** The status makes the client try again, so the fault replaces whatever the method made of it. */

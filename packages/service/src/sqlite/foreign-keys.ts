@@ -1,0 +1,53 @@
+import type { DatabaseSync } from "node:sqlite";
+import { CONSTRAINT, Rejection } from "../errors.ts";
+
+const FIND_ORPHAN = 'SELECT "table" AS child, parent FROM pragma_foreign_key_check LIMIT 1';
+const FIND_DEFERRED = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND sql LIKE '%DEFERRED%'";
+
+/** The temporary tables that `checkDeferred` needs. */
+export const PROBE_TABLES = `
+  CREATE TEMP TABLE _dt_parent (id INTEGER PRIMARY KEY);
+  CREATE TEMP TABLE _dt_child (id, parent AS (_dt_searched(id)) REFERENCES _dt_parent DEFERRABLE INITIALLY DEFERRED);
+  INSERT INTO _dt_child VALUES (0)`;
+
+/** Checks the foreign keys that SQLite does not check after each statement. Both checks throw DT_SERVICE_CONSTRAINT. */
+export class ForeignKeys {
+  /** The schema may have a deferred foreign key. */
+  mayDefer = false;
+  readonly #db: DatabaseSync;
+  #searches = 0;
+
+  constructor(db: DatabaseSync) {
+    this.#db = db;
+    db.function("_dt_searched", { deterministic: true, varargs: true }, () => {
+      this.#searches++;
+      return null;
+    });
+  }
+
+  readSchema(): void {
+    this.mayDefer = this.#db.prepare(FIND_DEFERRED).get() !== undefined;
+  }
+
+  checkAllRows(): void {
+    const orphan = this.#db.prepare(FIND_ORPHAN).get();
+    if (orphan !== undefined) {
+      const { child, parent } = orphan;
+      const message = `FOREIGN KEY constraint failed: a row of ${String(child)} has no parent in ${String(parent)}`;
+      throw new Rejection(CONSTRAINT, message);
+    }
+  }
+
+  /**
+   * Throws if a commit would fail, in constant time. `node:sqlite` does not expose the count of deferred violations. But SQLite
+   * searches for the children of a new parent row only while that count is not zero, and a generated column reports the search.
+   */
+  checkDeferred(): void {
+    this.#db.exec("DELETE FROM _dt_parent");
+    const before = this.#searches;
+    this.#db.exec("INSERT INTO _dt_parent VALUES (0)");
+    if (this.#searches !== before) {
+      throw new Rejection(CONSTRAINT, "FOREIGN KEY constraint failed");
+    }
+  }
+}
