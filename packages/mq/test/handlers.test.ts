@@ -128,6 +128,17 @@ test.each([1, 0])(
   },
 );
 
+test("UnrecoverableError ends a job whose handler has blocked the event loop beyond its lease", async () => {
+  const [topic, deadLetterTopic] = [await topicWith("a"), await topicWith()];
+  const onError = (): void => void worker.close();
+  const worker = mq.worker("q", topic, { onError, deadLetterTopic, leaseMs: 1000 });
+  await worker.run(() => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
+    throw new UnrecoverableError("no such user");
+  });
+  expect(await mq.describe(deadLetterTopic)).toMatchObject([{ nextOffset: 1 }]);
+});
+
 /** Fails the only job of a new topic for good. */
 async function failWith(error: unknown, maxBatchBytes = 1 << 20) {
   const topic = await topicWith();

@@ -9,7 +9,7 @@ import type { WorkerPartition } from "./worker-partition.ts";
 export interface AttemptOwner {
   report(attempt: Attempt, progress: string): Promise<void>;
   /** Unlike `report`, it rejects during an outage. */
-  reportFinal(attempt: Attempt): Promise<void>;
+  reportFinal(attempt: Attempt): Promise<boolean>;
 }
 
 /** One delivery of a job to this worker. */
@@ -62,8 +62,8 @@ export class Attempt {
 
   /** Tells the leader that `error` is the job's last, after which it cannot be canceled. Resolves with false if it is too late. */
   async reportFinal(): Promise<boolean> {
-    await this.#owner.reportFinal(this);
-    return !this.isLost;
+    // The leader decides. This worker's own timer may end the lease while the renewal is in flight.
+    return (await this.#owner.reportFinal(this)) && !this.isCanceled;
   }
 
   cancel(): void {
@@ -73,16 +73,17 @@ export class Attempt {
   }
 
   /** Extends the lease. This also succeeds after its end, unless the job was delivered again. */
-  async renew(leaseMs: number, progress?: string, error?: string): Promise<void> {
+  async renew(leaseMs: number, progress?: string, error?: string): Promise<boolean> {
     const expiresMs = performance.now() + leaseMs;
     const { offset, tries } = this;
     if (
       await this.part.settle({ offset, tries, pauseMs: leaseMs, kind: "renewal", progress, error })
     ) {
       this.expiresMs = Math.max(this.expiresMs, expiresMs);
-    } else {
-      this.lose();
+      return true;
     }
+    this.lose();
+    return false;
   }
 
   /** Waits for the handler's result. Rejects early after `timeoutMs` or `release`, because a handler may ignore its signal. */

@@ -493,9 +493,9 @@ export class Worker {
     }
   }
 
-  #renew(attempt: Attempt, progress?: string): Promise<void> {
+  async #renew(attempt: Attempt, progress?: string): Promise<void> {
     this.#schedule();
-    return attempt.renew(this.#options.leaseMs, progress).catch((error: unknown) => {
+    await attempt.renew(this.#options.leaseMs, progress).catch((error: unknown) => {
       // The lease is renewed again later. Errors other than an outage surface in the next take.
       if (isOutage(error)) {
         this.#start(this.#retry.backOff(error));
