@@ -131,6 +131,7 @@ function receive(s: CoreState, message: Message): void {
       onVoteRequest(s, message, outranks(s, message));
       break;
     case MessageKind.vote:
+      noteLogEnd(s, message);
       onVoteRequest(s, message);
       break;
     case MessageKind.preVoteReply:

@@ -1,5 +1,5 @@
 // An election after an operator has dropped committed entries and raised the term: see `startsHistory`. Another voter may still
-// have those entries, so a node gives them up only when every voter has reported the end of its log in a pre-vote.
+// have those entries, so a node gives them up only when every voter has reported the end of its log in a vote request.
 import type { CoreState } from "../core-state.ts";
 import { startsHistory } from "../history.ts";
 import { endsBefore } from "../log/log-state.ts";

@@ -131,6 +131,13 @@ describe("after an operator has dropped committed entries", () => {
     },
   );
 
+  test("a candidate that skips the pre-vote gets a vote", () => {
+    const node = idleFollower({ ...LAGGING, hardState: { term: TERM } });
+    node.receive(preVote(TERM, 3, 1, 2));
+    node.receive(vote(TERM + 1, 4, 1, 3));
+    expect(node.persistAll().messages).toMatchObject([{ granted: true }]);
+  });
+
   test("only the longest remaining log gets a vote", () => {
     const node = idleFollower({ ...LAGGING, hardState: { term: TERM } });
     node.receive(preVote(TERM, 4, 1, 3));
