@@ -321,6 +321,8 @@ export class FileLog implements RaftLog {
       return this.#stateOf(opened.status, this.#damaged.segments, opened.damaged);
     }
     const { status } = opened;
+    // Elections and flushes wait for the status of an open log.
+    status.fileSystem = fileSystem;
     const segments = new SegmentList(opened.segments);
     const shared = { clock: this.#clock, journal: this.#journal };
     const context = { ...this.#location, fileSystem, ...shared };
@@ -356,6 +358,9 @@ export class FileLog implements RaftLog {
     await this.#opening?.catch(() => {}); // The caller of `open` received the error.
     await this.#repairing?.catch(() => {}); // So did the caller of `repair`.
     const { head, appender, writer, hints, files, status } = this.#parts ?? {};
+    if (status !== undefined) {
+      status.fileSystem = backgroundOf(this.#fileSystem);
+    }
     await closeAll([
       async () => this.#damaged?.close(),
       async () => head?.close(),

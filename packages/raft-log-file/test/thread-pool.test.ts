@@ -8,6 +8,7 @@ import { expect, test } from "vitest";
 import { runInBackground } from "../src/fs/thread-pool.ts";
 import { DataDirectory, inspectLog } from "../src/index.ts";
 import { Child } from "./child-process.ts";
+import { store } from "./entry-maker.ts";
 import { openMembers, writeAll } from "./hot-directory.ts";
 import { LogModel } from "./log-model.ts";
 
@@ -34,7 +35,7 @@ test("three busy logs share their syncs by default, and scrubbing and inspection
   }
 });
 
-test("creating, removing, scrubbing and snapshot stores wait for other background work, and flushes do not", async () => {
+test("creating, removing, scrubbing and snapshot stores wait for other background work, and flushes and votes do not", async () => {
   await using data = await open();
   const members = await openMembers(data, models(1));
   await writeAll(members, 100);
@@ -56,6 +57,9 @@ test("creating, removing, scrubbing and snapshot stores wait for other backgroun
     // These flushes also start new segments.
     for (let round = 0; round < 200; round++) {
       await writeAll(members, 100);
+    }
+    for (const { log, maker } of members) {
+      await store(log, maker.write([], 0, { term: 9, vote: 1, commitIndex: 0 }));
     }
     expect(finished).toEqual([]);
   } finally {

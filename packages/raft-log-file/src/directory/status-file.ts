@@ -26,7 +26,8 @@ interface StatusChange {
  * opening. The file is open only during changes, because a process may have thousands of logs.
  */
 export class StatusFile {
-  readonly #fileSystem: FileSystem;
+  /** Later changes use this view of the file system: see `backgroundOf`. */
+  fileSystem: FileSystem;
   readonly #path: string;
   #slot: StatusSlot;
   /** Queued changes in order, excluding the one in flight. */
@@ -35,7 +36,7 @@ export class StatusFile {
   #writing: Promise<void> | null = null;
 
   private constructor(fileSystem: FileSystem, path: string, slot: StatusSlot) {
-    this.#fileSystem = fileSystem;
+    this.fileSystem = fileSystem;
     this.#path = path;
     this.#slot = slot;
   }
@@ -91,7 +92,7 @@ export class StatusFile {
 
   async #writeAll(): Promise<void> {
     while (this.#waiting.length > 0) {
-      await semaphoreOf(this.#fileSystem).statusFiles.run(() => this.#writeWaiting());
+      await semaphoreOf(this.fileSystem).statusFiles.run(() => this.#writeWaiting());
     }
     this.#writing = null;
   }
@@ -101,7 +102,7 @@ export class StatusFile {
     let file: StoredFile;
     try {
       // Write and sync in one call: elections wait for this, and a node failure can start hundreds of them.
-      file = await this.#fileSystem.open(this.#path, "durable");
+      file = await this.fileSystem.open(this.#path, "durable");
     } catch (error) {
       for (const { done } of this.#waiting.splice(0)) {
         queueMicrotask(() => done(error as Error));
@@ -140,7 +141,7 @@ export class StatusFile {
       if (isRemoved || isOutOfFiles(error) || !isOutOfSpace(error as Error)) {
         throw error;
       }
-      const file = await this.#fileSystem.open(this.#path, "write");
+      const file = await this.fileSystem.open(this.#path, "write");
       try {
         await syncFile(file);
       } finally {
