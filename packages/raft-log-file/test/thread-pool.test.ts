@@ -4,9 +4,9 @@ import { Readable } from "node:stream";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { NEEDS_LINUX } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { runInBackground } from "../src/fs/thread-pool.ts";
-import { DataDirectory, inspectLog } from "../src/index.ts";
+import { DataDirectory, inspectLog, nodeFileSystem, type FileSystem } from "../src/index.ts";
 import { Child } from "./child-process.ts";
 import { store } from "./entry-maker.ts";
 import { openMembers, writeAll } from "./hot-directory.ts";
@@ -33,6 +33,19 @@ test("three busy logs share their syncs by default, and scrubbing and inspection
     expect(scrubbed).toEqual(maker.records.map((): unknown => expect.any(Number)));
     expect(await all(inspectLog(join(data.path, String(i + 1))))).toHaveLength(maker.lastIndex);
   }
+});
+
+test("the journal leaves the last free space of a disk to the logs", async () => {
+  using free = vi
+    .spyOn(nodeFileSystem as Required<FileSystem>, "freeBytes")
+    .mockResolvedValue(20 << 20);
+  await using data = await open();
+  const members = await openMembers(data, models(3));
+  for (let round = 0; round < 200; round++) {
+    await writeAll(members, 10);
+  }
+  expect(free).toHaveBeenCalled();
+  expect(readdirSync(data.path)).not.toContain("journal-0");
 });
 
 test("creating, removing, scrubbing and snapshot stores wait for other background work, and flushes and votes do not", async () => {

@@ -50,6 +50,6 @@ export interface FileSystem {
   removeDirectory(path: string): Promise<void>;
   /** Makes all completed creates, renames and removals in a directory durable. */
   syncDirectory(path: string): Promise<void>;
-  /** The free space available to this directory. Optional: this package does not call it. */
+  /** The free space available to this directory. Optional: this package calls it only on the local file system. */
   freeBytes?(path: string): Promise<number>;
 }

@@ -16,6 +16,7 @@ import {
 import { writeJournalLife } from "./journal-life.ts";
 import type { Participant } from "./participant.ts";
 import { inBackground } from "../fs/background.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 
 /** The number of segments that a checkpoint syncs concurrently. */
 const CHECKPOINT_WIDTH = 4;
@@ -23,6 +24,9 @@ const CHECKPOINT_WIDTH = 4;
 const CHECKPOINT_RETRY_MS = 1000;
 /** The files double in size while checkpoints need more syncs than this. Each checkpoint syncs a log once. */
 const MAX_SYNCS_PER_SECOND = 1000;
+
+/** A new file needs free space for this many, so that it never takes the space that deletes need on a nearly full disk. */
+const FREE_FILES = 4;
 
 /** A journal file and the logs whose segments have not been synced since they wrote to it. */
 interface JournalPart {
@@ -226,6 +230,12 @@ export class JournalPair {
   async #makeFile(name: string): Promise<JournalFile> {
     const path = join(this.#directory, name);
     await removeIfThere(this.#fileSystem, path);
+    const isLocal = this.#fileSystem === nodeFileSystem;
+    const freeBytes = isLocal ? await nodeFileSystem.freeBytes?.(this.#directory) : undefined;
+    // `fileBytes` is a capacity. The file is twice as large.
+    if ((freeBytes ?? Infinity) < FREE_FILES * 2 * this.#fileBytes) {
+      throw new Error("too little free space for a journal file");
+    }
     return JournalFile.create(this.#fileSystem, path, this.#fileBytes, this.#storeId);
   }
 
