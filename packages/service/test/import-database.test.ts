@@ -25,6 +25,7 @@ const SOURCE = `
   CREATE VIRTUAL TABLE terms USING fts5vocab (texts, row);
   CREATE VIRTUAL TABLE old_texts USING fts4 (body, languageid="language");
   INSERT INTO old_texts (body, language) VALUES ('hallo', 2);
+  CREATE TABLE notes (at DEFAULT (datetime('now', 'localtime')));
   CREATE TABLE files (bytes NOT NULL);
   INSERT INTO files VALUES (x''), (randomblob(2500000));
   INSERT INTO files SELECT zeroblob(40000) FROM orders`;
@@ -67,6 +68,7 @@ test(
     const client = await cluster.connect(Shop);
     await client.query("SELECT 1");
     await cluster.settled();
+    expect([...cluster.warnings.values()].join()).toContain("recreates notes without the modifier");
     rmSync(file);
     await cluster.deploy(Shop, [3]);
     await cluster.lead(3);
@@ -77,7 +79,8 @@ test(
 
 test("an import names a missing file, and rejects text that it would change", NEEDS_SQLITE, () => {
   const file = join(scratchDirectory(), "old.db");
-  const run = () => importDatabase(file)({ run() {}, get() {} } as never);
+  const run = () =>
+    importDatabase(file, { rejectTimeZones: true })({ run() {}, get() {} } as never);
   expect(run).toThrow(file);
   using source = new (loadSqlite().DatabaseSync)(file);
   source.exec("CREATE TABLE users (name); INSERT INTO users VALUES (char(0xfffd)), (x'ff')");

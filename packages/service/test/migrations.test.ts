@@ -200,8 +200,9 @@ describe("a release", NEEDS_SQLITE, () => {
       .split(";")
       .slice(0, -1)
       .forEach((sql) => db.run(sql));
-  const remove = (db: Database) =>
-    void db.run("DELETE FROM customers WHERE id = 2 -- no DROP TABLE");
+  const remove = inFunction(
+    "DELETE FROM customers WHERE id = 2 /* no DROP TABLE */; CREATE TABLE junk (a); DROP TABLE junk;",
+  );
 
   test.each([
     ["database", ""],
@@ -219,6 +220,17 @@ describe("a release", NEEDS_SQLITE, () => {
       expect(cluster.logs.get(1)).toEqual([]);
     },
   );
+
+  test("keeps child rows if a function skips its DROP TABLE, as 0.4.0 does", async () => {
+    const Shop = shop("database", (db) => {
+      if (db.get("SELECT 1 FROM sqlite_schema WHERE name = 'legacy'") !== undefined) {
+        db.run("DROP TABLE legacy");
+      }
+      db.run("REPLACE INTO customers (id, email) VALUES (1, 'new')");
+    });
+    const client = await (await Cluster.start(Shop, 1)).connect(Shop);
+    expect(await client.run("SELECT count(*) FROM invoices")).toEqual([[3]]);
+  });
 
   test.each([1, 3])("applies nothing on %i nodes if its last migration fails", async (count) => {
     const cluster = await Cluster.start(shop("database"), count);

@@ -5,6 +5,7 @@ import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { encodeValue } from "../definition/values.ts";
 import { asRejection, isUnexpected, type MethodError, Rejection, UNAVAILABLE } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
+import { MIGRATION_LOGGERS } from "../sqlite/import-database.ts";
 import { NO_KEY } from "../watchdog/protocol.ts";
 import type { Watchdog } from "../watchdog/watchdog.ts";
 import type { Backend, Migration, WriteStart } from "./backend.ts";
@@ -84,6 +85,9 @@ export class MethodRunner {
           yield migration;
         }
       }
+    }
+    if (this.#service.state === "sqlite") {
+      MIGRATION_LOGGERS.set(this.#backend.state as object, this.#logger);
     }
     this.#backend.beginWrite(start, true);
     const migrate = (): void => {

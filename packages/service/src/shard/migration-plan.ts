@@ -94,15 +94,14 @@ export class MigrationPlan {
     return outcome;
   }
 
-  /** A pragma in a function's text still counts, because earlier versions have promised that. */
+  /** A function's text counts even if that SQL never runs, because earlier versions have promised that. */
   #usesForeignKeys(migration: Migration): boolean {
     const { isChecked, hasEffects } = this.#context.replica.progress;
     if (this.#backend === null || !(isChecked || hasEffects)) {
       return true;
     }
     return (
-      !this.#backend.withoutForeignKeys.has(migration) &&
-      usesForeignKeys(migration, hasEffects && typeof migration === "string")
+      !this.#backend.withoutForeignKeys.has(migration) && usesForeignKeys(migration, hasEffects)
     );
   }
 }

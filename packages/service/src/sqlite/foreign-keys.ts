@@ -1,7 +1,10 @@
 import type { DatabaseSync } from "node:sqlite";
 import { CONSTRAINT, Rejection } from "../errors.ts";
+import { wordsOf } from "./sql-rules.ts";
 
 const FIND_ORPHAN = 'SELECT "table" AS child, parent FROM pragma_foreign_key_check LIMIT 1';
+const FIND_CHILD = `SELECT 1 FROM sqlite_schema AS child, pragma_foreign_key_list(child.name)
+  WHERE child.type = 'table' AND "table" = ? COLLATE NOCASE`;
 const FIND_DEFERRED = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND sql LIKE '%DEFERRED%'";
 
 /** The temporary tables that `checkDeferred` needs. */
@@ -27,6 +30,12 @@ export class ForeignKeys {
 
   readSchema(): void {
     this.mayDefer = this.#db.prepare(FIND_DEFERRED).get() !== undefined;
+  }
+
+  /** Whether this text only drops a table to which no foreign key refers. */
+  dropsUnreferenced(sql: string): boolean {
+    const table = /^\s*DROP\s+TABLE\s+(?:IF\s+EXISTS\s+)?(\w+)[\s;]*$/iu.exec(wordsOf(sql))?.[1];
+    return table !== undefined && this.#db.prepare(FIND_CHILD).get(table) === undefined;
   }
 
   checkAllRows(): void {

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
+import type { Logger } from "@dt/raft";
 import { loadSqlite } from "./connection.ts";
 import type { Database } from "./database.ts";
 import { wordsOf } from "./sql-rules.ts";
@@ -15,6 +16,8 @@ const TIME_ZONE =
   /\b(?:date|time|datetime|julianday|unixepoch|strftime)\s*\((?:[^()]|\([^()]*\))*,\s*'(?:localtime|utc)'/iu;
 /** The file of each migration that `importDatabase` has created. */
 const PATHS = new WeakMap<object, string>();
+/** The logger of each state that a migration has received. */
+export const MIGRATION_LOGGERS: WeakMap<object, Logger> = new WeakMap();
 /** Tables come first. Triggers must not run for the copied rows. A virtual table creates its shadow tables itself. */
 const OBJECTS = `
   SELECT object.name, object.type, sql, wr FROM sqlite_schema AS object LEFT JOIN pragma_table_list AS list USING (name)
@@ -29,8 +32,14 @@ const OBJECTS = `
  * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, and full-text tables with their settings. It fails, and the node
  * logs why, if the file breaks a foreign key or the rules for SQL in the service reference, or has a contentless
  * full-text table or text that is not UTF-8.
+ *
+ * A write fails when it reaches the modifier `localtime` or `utc`. The node logs a warning for each table or trigger that has one.
+ * With `rejectTimeZones`, the import fails instead.
  */
-export function importDatabase(path: string): (db: Database) => void {
+export function importDatabase(
+  path: string,
+  options: { readonly rejectTimeZones?: boolean | undefined } = {},
+): (db: Database) => void {
   const migration = (db: Database): void => {
     // This text lets the rows arrive in any order. Their foreign keys are checked at the end.
     db.run("PRAGMA foreign_keys = OFF");
@@ -40,7 +49,7 @@ export function importDatabase(path: string): (db: Database) => void {
     try {
       source.exec("BEGIN");
       for (const { name, type, sql, wr } of source.prepare(OBJECTS).all()) {
-        checkDefinition(String(name), String(sql));
+        checkDefinition(db, String(name), String(sql), options.rejectTimeZones ?? false);
         db.run(String(sql));
         const module = /^CREATE VIRTUAL\b.*?\bUSING\s+(\w+)/isu
           .exec(wordsOf(String(sql)))?.[1]
@@ -72,14 +81,19 @@ export function importedBytes(migration: string | object): number {
   return path !== undefined && existsSync(path) ? statSync(path).size : 0;
 }
 
-function checkDefinition(name: string, sql: string): void {
+function checkDefinition(db: Database, name: string, sql: string, rejectTimeZones: boolean): void {
   if (/^CREATE VIRTUAL\b.*\bcontent\s*=\s*(?:''|"")/isu.test(sql)) {
     throw new Error(`${name} is a contentless full-text table, which cannot be copied`);
   }
   // Reads may use the time zone.
   if (!sql.startsWith("CREATE VIEW") && TIME_ZONE.test(sql)) {
-    throw new Error(
-      `${name} uses the modifier localtime or utc, which would fail its writes; remove it from the file`,
+    const problem = `${name} uses the modifier localtime or utc, which fails each write that evaluates it`;
+    if (rejectTimeZones) {
+      throw new Error(`${problem}; remove the modifier from the file`);
+    }
+    MIGRATION_LOGGERS.get(db)?.warn(
+      { object: name },
+      `${problem}; add a migration that recreates ${name} without the modifier`,
     );
   }
 }

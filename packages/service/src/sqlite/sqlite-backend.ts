@@ -345,7 +345,10 @@ export class SqliteBackend implements Backend {
     const isWatched = this.#isTrial && this.#hasForeignKeys && !writer.isOldEntry;
     let mustRestart = false;
     writer.onText = (sql) => {
-      mustRestart ||= isWatched && !usesForeignKeys(wordsOf(sql), protectsChildren);
+      mustRestart ||=
+        isWatched &&
+        !usesForeignKeys(wordsOf(sql), protectsChildren) &&
+        !writer.unlimited(() => this.#foreignKeys.dropsUnreferenced(sql));
       if (mustRestart) {
         throw new Error("the migration starts again without foreign keys");
       }
@@ -357,8 +360,6 @@ export class SqliteBackend implements Backend {
         migration(this.state as never);
       }
     } catch (error) {
-      // 0.4.0 has decided by the function's text, so the statements before its DROP TABLE may rely on that.
-      mustRestart ||= isWatched && !usesForeignKeys(migration, protectsChildren);
       if (!mustRestart) {
         throw error;
       }
