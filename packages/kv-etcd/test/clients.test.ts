@@ -55,6 +55,31 @@ test("the npm package etcd3 retries an STM transaction after a conflict", async 
   expect(await client.getAll().numbers()).toEqual({ stock: 2, sold: 1 });
 });
 
+test("a call that requires a leader waits briefly for an election", async () => {
+  let checksLeft = 1;
+  const [address] = await startStore(1, () => checksLeft-- > 0);
+  const session = connect(`http://${address}`);
+  onTestFinished(() => session.destroy());
+  const call = () =>
+    new Promise((resolve, reject) => {
+      const path = "/etcdserverpb.Lease/LeaseLeases";
+      session
+        .request({
+          ":method": "POST",
+          ":path": path,
+          "content-type": "application/grpc",
+          hasleader: "true",
+        })
+        .on("response", (headers) => resolve(headers["grpc-message"] ?? "served"))
+        .on("error", reject)
+        .resume()
+        .end(Buffer.alloc(5));
+    });
+  expect(await call()).toBe("served");
+  checksLeft = Infinity;
+  expect(await call()).toBe("etcdserver: no leader");
+});
+
 interface HttpResponse {
   readonly error?: string;
   readonly key?: string;

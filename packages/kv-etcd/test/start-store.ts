@@ -34,7 +34,10 @@ const NO_LOGINS: EtcdAccess = {
  * Starts a flat store in this process, with an etcd port at each replica. Resolves with the addresses of the ports.
  * The test fails if a port reports an unexpected error.
  */
-export async function startStore(nodeCount: number = 1): Promise<string[]> {
+export async function startStore(
+  nodeCount: number = 1,
+  isElecting = () => false,
+): Promise<string[]> {
   const ports = await freePorts(2 * nodeCount);
   const members = ports.splice(nodeCount).map((port, at) => ({ nodeId: at + 1, host: HOST, port }));
   const addresses = ports.map((port) => `${HOST}:${port}`);
@@ -73,7 +76,7 @@ export async function startStore(nodeCount: number = 1): Promise<string[]> {
         isStopped ? Promise.reject(new Error("the node has stopped")) : Promise.resolve(store),
       status: async () => {
         const { leaderId, term, appliedIndex } = group.status();
-        return { leaderId, term, index: appliedIndex };
+        return { leaderId: isElecting() ? 0 : leaderId, term, index: appliedIndex };
       },
       diskBytes: async () => DISK_BYTES,
       term: () => group.status().term,

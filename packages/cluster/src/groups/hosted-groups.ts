@@ -158,6 +158,11 @@ export class HostedGroups {
     const log = this.#data.log(groupId, { ...storage, onRecovery });
     made.onLog?.(log);
     const snapshots = this.#data.snapshots(groupId);
+    if (entry.witness !== undefined) {
+      // This only logs in, which could otherwise delay a failover. The group reports a witness that is unavailable when it needs it.
+      const key = { groupId, incarnation: entry.incarnation, witness: entry.witness };
+      this.#node.witnesses.read(key).catch(() => {});
+    }
     this.#starting++;
     try {
       return await this.#raft.addGroup<never>({

@@ -85,6 +85,8 @@ export class ClusterWitnessStore implements WitnessStore {
         encodeMessage(writer, WitnessQuestions, message),
       { questions },
       (body, start, end) => decodeMessage(WitnessResponses, body, start, end),
+      // A repeated swap finds another version. The call must not wait for a leader that has frozen with the other replica.
+      { idempotent: true },
     );
     return outcomes;
   }

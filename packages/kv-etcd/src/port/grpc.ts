@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pace } from "@dt/rpc/internal";
 import type protobuf from "protobufjs";
 import { EtcdError, GrpcStatus, NO_LEADER, toEtcdError } from "../protocol/etcd-error.ts";
@@ -28,6 +29,9 @@ import type { EtcdHost } from "../etcd-host.ts";
 const CHECK_INTERVAL_MS = 1000;
 /** An election normally completes within this many checks. */
 const MAX_CHECKS = 5;
+/** A call that requires a leader waits this long for it. */
+const ELECTION_MS = 1000;
+const ELECTION_POLL_MS = 50;
 
 /**
  * Calls `onLost` once when this member has had no leader for MAX_CHECKS checks. Returns a function that stops checking.
@@ -182,9 +186,13 @@ export async function serveGrpc(
  * calls fail on their own.
  */
 async function onlyWithLeader(store: EtcdStore, stream: ServerHttp2Stream): Promise<void> {
-  const { leaderId } = await store.host.status();
-  if (leaderId === 0) {
-    throw new EtcdError(GrpcStatus.unavailable, NO_LEADER);
+  // The clients of a crashed leader arrive during the election, and etcd's client gives up a watch if its login fails.
+  const endMs = performance.now() + ELECTION_MS;
+  while ((await store.host.status()).leaderId === 0) {
+    if (performance.now() >= endMs || isOver(stream)) {
+      throw new EtcdError(GrpcStatus.unavailable, NO_LEADER);
+    }
+    await sleep(ELECTION_POLL_MS, null, { ref: false });
   }
   if (!isOver(stream)) {
     const end = watchLeader(store.host, () => finish(stream, GrpcStatus.unavailable, NO_LEADER));

@@ -398,6 +398,19 @@ describe("two replicas and a witness", () => {
     await pair.check();
   });
 
+  test("keep their leader while the store has an election of its own", async () => {
+    const pair = await Pair.start();
+    await pair.write();
+    const id = await pair.leading();
+    const { term } = pair.node(id).group!.status();
+    pair.store.isAway = true;
+    pair.isolate(3 - id);
+    await pair.run(3500);
+    pair.store.isAway = false;
+    await pair.write();
+    assert.deepEqual([await pair.leading(), pair.node(id).group!.status().term], [id, term]);
+  });
+
   test("start only together", async () => {
     const pair = new Pair(2, { leaseReads: false });
     pair.witness = { store: pair.store, nodeId: WITNESS };

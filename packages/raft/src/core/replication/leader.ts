@@ -206,7 +206,8 @@ export function quorumHeardMs(s: CoreState): number {
 }
 
 function hasHeardQuorum(s: CoreState): boolean {
-  const patience = s.hasWitness && isTakingWitness(s) ? 2 : 1;
+  // The same failure may have taken the leader of the witness's store, whose election can need two of these timeouts.
+  const patience = s.hasWitness && isTakingWitness(s) ? 3 : 1;
   if (s.nowMs - quorumHeardMs(s) < patience * s.options.electionTimeoutMinMs) {
     s.isStallExcused = false;
     return true;
