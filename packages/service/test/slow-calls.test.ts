@@ -12,6 +12,7 @@ import * as z from "zod";
 import { writeText } from "../src/client/transports.ts";
 import { connect, defineService, type Method, type Service } from "../src/index.ts";
 import { InspectCommand } from "../src/inspection/protocol.ts";
+import { SlowCalls } from "../src/shard/slow-calls.ts";
 import { PeerReports } from "../src/watchdog/peer-reports.ts";
 import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
 
@@ -130,6 +131,24 @@ test("a slow live read is logged, ends with an error, and does not run again", a
   await expect(client.report.watch().next()).rejects.toMatchObject({ code: "DT_SERVICE_LIMIT" });
   expect(runs).toBe(1);
   expect([...cluster.warnings.values()].join()).toContain("a method has blocked the node");
+});
+
+test("a replica read waits for the same read on another node, unless that is known to be brief", () => {
+  const context = { group: { options: { electionTimeoutMinMs: 1500 } }, after: () => () => {} };
+  const calls = new SlowCalls(context as never);
+  const reports = [
+    ["running", 300],
+    ["returned", 1000],
+    ["running", 300],
+    ["running", 1500],
+    ["running", 300],
+  ] as const;
+  const waits = reports.map(
+    ([state, ms]) => (calls.note({ key: 1, state, ms }), calls.has(1, true)),
+  );
+  expect(waits).toEqual([true, false, false, true, true]);
+  calls.note({ key: 1, state: "returned", ms: 1000 });
+  expect(calls.has(1, false)).toBe(true);
 });
 
 test("a call does not wait for a whole round of live reads", async () => {

@@ -181,7 +181,8 @@ export class Shard {
   ): Promise<void> | undefined {
     const input = readInput(version.method.schema, body, start, end);
     const key = keyOf(route.command, body, start, end, call);
-    if (!isPromise(input) && !this.slowCalls.has(key)) {
+    const isForAnyReplica = mode === ReadMode.stale || mode === ReadMode.replica;
+    if (!isPromise(input) && !this.slowCalls.has(key, isForAnyReplica)) {
       this.#checkShard(input, mode, body, start, end);
       this.#run(route, version, mode, input, end - start, key, call);
       return undefined;
@@ -189,7 +190,7 @@ export class Shard {
     const copy = Buffer.from(body.subarray(start, end));
     return Promise.resolve(input).then(async (validated) => {
       this.#checkShard(validated, mode, copy, 0, copy.length);
-      const error = this.slowCalls.has(key)
+      const error = this.slowCalls.has(key, isForAnyReplica)
         ? await this.slowCalls.admit(key, version.name, mode === WRITE, call)
         : null;
       if (error === null) {

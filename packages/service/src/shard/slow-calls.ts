@@ -15,7 +15,11 @@ const MAX_LIVE_MS = 3000;
 /** The leader runs a write, then applies it, and then the followers do. */
 const RUNS = 4;
 
-type KnownCall = SlowCall & { readonly cancel: () => void };
+interface KnownCall extends SlowCall {
+  /** The call has returned within the election timeout, and has not run longer since. */
+  readonly isBrief: boolean;
+  readonly cancel: () => void;
+}
 
 /** Identifies a call and its retries on every member. Never `NO_KEY`. The callers of a live read share its key. */
 export function keyOf(
@@ -42,16 +46,22 @@ export class SlowCalls {
     this.#context = context;
   }
 
-  has(key: number): boolean {
-    return this.#calls.size > 0 && this.#calls.has(key);
+  /** With `isForAnyReplica`, brief reads do not count, so that they can run on several replicas at once. */
+  has(key: number, isForAnyReplica: boolean): boolean {
+    const known = this.#calls.size > 0 ? this.#calls.get(key) : undefined;
+    return known !== undefined && !(isForAnyReplica && known.isBrief);
   }
 
   note(call: SlowCall): void {
     const { key, ms, state } = call;
     const keptMs = Math.min(state === "running" ? SILENCE_MS + ms : Infinity, REMEMBERED_MS);
-    this.#calls.get(key)?.cancel();
+    const before = this.#calls.get(key);
+    const isBrief =
+      ms < this.#context.group.options.electionTimeoutMinMs &&
+      (state === "returned" || (state === "running" && before?.isBrief === true));
+    before?.cancel();
     const cancel = this.#context.after(keptMs, () => this.#calls.delete(key));
-    this.#calls.set(key, { ...call, cancel });
+    this.#calls.set(key, { ...call, isBrief, cancel });
   }
 
   /** A call has run on this node. */
