@@ -77,6 +77,7 @@ export const TIERS = {
     "packages/service/test/live-reads",
     "packages/service/test/timers",
     "packages/service/test/import-database",
+    "packages/service/test/migration-messages",
     "packages/cluster/test/replica-directory",
     "packages/rpc/test/examples",
     "packages/mq/test/aging",

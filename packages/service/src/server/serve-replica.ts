@@ -96,6 +96,9 @@ export interface ServedReplica extends RunningReplica {
    * Resolves when all shards exist, and each replica on this node knows its leader and has caught up. With `database`, it
    * also tries this version's pending migrations on each replica, and the node is not ready while one fails. In a rolling deploy, wait for
    * it before you stop the next node. Rejects with DT_SERVICE_UNAVAILABLE, which names the reason, at the timeout or when the node closes.
+   *
+   * A follower does not wait until the migrations are applied, because they may need the next node of the deploy. That includes the
+   * first import. To wait until the service responds, call one of its methods.
    */
   ready(options?: ReadyOptions): Promise<void>;
 }

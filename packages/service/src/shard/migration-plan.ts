@@ -80,6 +80,14 @@ export class MigrationPlan {
     }
   }
 
+  /** Call it after the last entry, because a later migration may correct an earlier one. */
+  warnOfSchema(): void {
+    const { group, logger } = this.#context;
+    this.#backend
+      ?.schemaWarnings()
+      .forEach((each) => logger.warn({ groupId: group.groupId }, each));
+  }
+
   #try(backend: SqliteBackend, { enables, foreignKeys }: Upgrade): Outcome {
     const { replica, group, logger, drawSeed } = this.#context;
     const start = { seed: drawSeed(), timestampMs: group.timeMs(), level: group.logLevel };
@@ -90,6 +98,7 @@ export class MigrationPlan {
       backend.record(replica.progress.hasEffects ? recording : null);
       outcome = runner.migrate(enables, start, 0, () => recording.checkSize());
     }, foreignKeys);
+    runner.lastErrors.forEach((error, name) => replica.runner.lastErrors.set(name, error));
     runner.close();
     return outcome;
   }

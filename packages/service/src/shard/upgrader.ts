@@ -1,4 +1,5 @@
 import type { LeaderTasks, LeaderTerm } from "@dt/cluster/internal";
+import { messageOf } from "@dt/codec/internal";
 import { CHECKED, EFFECTS, Fit, hasSame, isMethod, isMigration } from "../replica/capabilities.ts";
 import { DECLINED, encodeJson, EntryKind, failureOf, type Upgrade } from "../replica/entries.ts";
 import { migrationMs } from "./long-work.ts";
@@ -78,12 +79,12 @@ export class Upgrader {
     if (context.nowMs() < this.#rehearseMs) {
       return this.#failure;
     }
-    const result = this.#plan.rehearse(progress.pending());
+    const result = this.#timeRehearsal(progress.pending());
     if (result === null) {
       return "its migrations have not been tried";
     }
     const failure = failureOf(result);
-    this.#failure = failure && `a migration failed with ${failure.join(": ")}`;
+    this.#failure = failure && this.#withCause(failure);
     this.#rehearseMs = failure === null ? Infinity : context.nowMs() + RETRY_MS;
     if (failure !== null) {
       const facts = { groupId: group.groupId, code: failure[0], reason: failure[1] };
@@ -175,6 +176,7 @@ export class Upgrader {
   async #enable(capabilities: readonly string[]): Promise<void> {
     const context = this.#context;
     const { group, replica, logger } = context;
+    const startMs = context.nowMs();
     try {
       for (let pending = capabilities; pending.length > 0;) {
         const [upgrade, next] = this.#plan.split(pending) as [Upgrade, Upgrade?];
@@ -200,7 +202,13 @@ export class Upgrader {
         logger.info({ groupId: group.groupId, enabled: enables }, "service upgraded");
         pending = pending.slice(enables.length);
       }
+      if (capabilities.some((each) => isMigration(each))) {
+        this.#plan.warnOfSchema();
+      }
     } finally {
+      if (this.#holdsCalls) {
+        this.#warnIfSlow(startMs, "all calls waited for the migrations and their trial");
+      }
       this.#holdsCalls = false;
     }
   }
@@ -210,9 +218,31 @@ export class Upgrader {
     // An empty upgrade waits for the writes in flight.
     await this.#migrate({ enables: [], foreignKeys: true });
     await group.postponeElections(migrationMs(replica.service.migrations, capabilities));
-    const result = this.#plan.rehearse(capabilities);
+    const result = this.#timeRehearsal(capabilities);
     await group.postponeElections(group.options.electionTimeoutMaxMs);
     return result ?? DECLINED;
+  }
+
+  #timeRehearsal(capabilities: readonly string[]): Buffer | null {
+    const startMs = this.#context.nowMs();
+    const result = this.#plan.rehearse(capabilities);
+    this.#warnIfSlow(startMs, "the trial of the migrations has blocked the node");
+    return result;
+  }
+
+  #warnIfSlow(startMs: number, message: string): void {
+    const { group, logger } = this.#context;
+    const ms = Math.round(this.#context.nowMs() - startMs);
+    if (ms > group.options.electionTimeoutMinMs / 2) {
+      logger.warn({ groupId: group.groupId, ms }, message);
+    }
+  }
+
+  /** Only for `ready`. Clients receive `obstacle`, which must not reveal an unexpected error. */
+  #withCause(failure: readonly unknown[]): string {
+    const name = /^migration \d+/u.exec(String(failure[1]))?.[0] ?? "";
+    const cause = this.#context.replica.runner.lastErrors.get(name);
+    return `a migration failed with ${failure.join(": ")}${cause === undefined ? "" : `. Cause: ${messageOf(cause)}`}`;
   }
 
   /** Records and logs a failure. Throws DT_RAFT_NOT_LEADER if the attempt must be repeated. */
@@ -224,7 +254,7 @@ export class Upgrader {
     const failure = failureOf(result);
     if (failure !== null) {
       this.obstacle = `a migration failed with ${failure.join(": ")}`;
-      this.#failure = this.obstacle;
+      this.#failure = this.#withCause(failure);
       this.#retryMs = context.nowMs() + RETRY_MS;
       const facts = { groupId: context.group.groupId, code: failure[0], reason: failure[1] };
       context.logger.error(facts, "migration failed");

@@ -38,12 +38,14 @@ export class ForeignKeys {
     return table !== undefined && this.#db.prepare(FIND_CHILD).get(table) === undefined;
   }
 
-  checkAllRows(): void {
+  checkAllRows(hasDropped: boolean): void {
     const orphan = this.#db.prepare(FIND_ORPHAN).get();
     if (orphan !== undefined) {
       const { child, parent } = orphan;
       const message = `FOREIGN KEY constraint failed: a row of ${String(child)} has no parent in ${String(parent)}`;
-      throw new Rejection(CONSTRAINT, message);
+      const hint =
+        "; DROP TABLE turns off ON DELETE actions for its whole migration, so delete rows in a separate one";
+      throw new Rejection(CONSTRAINT, hasDropped ? message + hint : message);
     }
   }
 

@@ -2,8 +2,10 @@ import { isUtf8 } from "node:buffer";
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import type { Logger } from "@dt/raft";
+import { Rejection } from "../errors.ts";
 import { loadSqlite } from "./connection.ts";
 import type { Database } from "./database.ts";
+import { timeZoneProblem } from "./schema-warnings.ts";
 import { wordsOf } from "./sql-rules.ts";
 import { quote } from "./tables.ts";
 
@@ -12,8 +14,8 @@ const BATCH_VALUES = 1000;
 const VALUE_BYTES = 64;
 /** These virtual tables only show other data. */
 const WITHOUT_ROWS = /^(?:fts5vocab|fts4aux|fts3tokenize)$/u;
-const TIME_ZONE =
-  /\b(?:date|time|datetime|julianday|unixepoch|strftime)\s*\((?:[^()]|\([^()]*\))*,\s*'(?:localtime|utc)'/iu;
+/** CORRUPT, NOTADB and IOERR_SHORT_READ. */
+const DAMAGED: ReadonlySet<unknown> = new Set([11, 26, 522]);
 /** The file of each migration that `importDatabase` has created. */
 const PATHS = new WeakMap<object, string>();
 /** The logger of each state that a migration has received. */
@@ -33,7 +35,7 @@ const OBJECTS = `
  * logs why, if the file breaks a foreign key or the rules for SQL in the service reference, or has a contentless
  * full-text table or text that is not UTF-8.
  *
- * A write fails when it reaches the modifier `localtime` or `utc`. The node logs a warning for each table or trigger that has one.
+ * A write fails when it reaches the modifier `localtime` or `utc`. The leader logs a warning for each table or trigger that has one.
  * With `rejectTimeZones`, the import fails instead.
  */
 export function importDatabase(
@@ -45,11 +47,18 @@ export function importDatabase(
     db.run("PRAGMA foreign_keys = OFF");
     // SQLite's own error names neither the file nor the cause.
     accessSync(path, constants.R_OK);
-    const source = new (loadSqlite().DatabaseSync)(path, { readOnly: true, readBigInts: true });
+    let source: DatabaseSync | undefined;
+    let what = path;
     try {
+      source = new (loadSqlite().DatabaseSync)(path, { readOnly: true, readBigInts: true });
       source.exec("BEGIN");
-      for (const { name, type, sql, wr } of source.prepare(OBJECTS).all()) {
-        checkDefinition(db, String(name), String(sql), options.rejectTimeZones ?? false);
+      const objects = source.prepare(OBJECTS).all();
+      if (objects.length === 0) {
+        MIGRATION_LOGGERS.get(db)?.warn({ path }, `${path} has no tables, so nothing is imported`);
+      }
+      for (const { name, type, sql, wr } of objects) {
+        what = `${String(type)} ${String(name)} of ${path}`;
+        checkDefinition(String(name), String(sql), options.rejectTimeZones ?? false);
         db.run(String(sql));
         const module = /^CREATE VIRTUAL\b.*?\bUSING\s+(\w+)/isu
           .exec(wordsOf(String(sql)))?.[1]
@@ -63,12 +72,15 @@ export function importDatabase(
           copyRows(source, db, String(name), wr === 0n, language?.[1]);
         }
       }
+      what = path;
       if (db.get("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'") !== undefined) {
         db.run("DELETE FROM sqlite_sequence");
         copyRows(source, db, "sqlite_sequence", false);
       }
+    } catch (error) {
+      throw error instanceof Rejection ? error : importError(error, what);
     } finally {
-      source.close();
+      source?.close();
     }
   };
   PATHS.set(migration, path);
@@ -81,21 +93,25 @@ export function importedBytes(migration: string | object): number {
   return path !== undefined && existsSync(path) ? statSync(path).size : 0;
 }
 
-function checkDefinition(db: Database, name: string, sql: string, rejectTimeZones: boolean): void {
+function checkDefinition(name: string, sql: string, rejectTimeZones: boolean): void {
   if (/^CREATE VIRTUAL\b.*\bcontent\s*=\s*(?:''|"")/isu.test(sql)) {
     throw new Error(`${name} is a contentless full-text table, which cannot be copied`);
   }
-  // Reads may use the time zone.
-  if (!sql.startsWith("CREATE VIEW") && TIME_ZONE.test(sql)) {
-    const problem = `${name} uses the modifier localtime or utc, which fails each write that evaluates it`;
-    if (rejectTimeZones) {
-      throw new Error(`${problem}; remove the modifier from the file`);
-    }
-    MIGRATION_LOGGERS.get(db)?.warn(
-      { object: name },
-      `${problem}; add a migration that recreates ${name} without the modifier`,
-    );
+  const problem = rejectTimeZones ? timeZoneProblem(name, sql) : null;
+  if (problem !== null) {
+    throw new Error(`${problem}; remove the modifier from the file`);
   }
+}
+
+function importError(cause: unknown, what: string): Error {
+  const { errcode, message } = cause as Error & { readonly errcode?: number };
+  let remedy = "";
+  if (DAMAGED.has(errcode)) {
+    remedy = "; the file is truncated, damaged or not a SQLite database, so copy it again";
+  } else if (message.startsWith('no such column: "')) {
+    remedy = "; recreate it in the file with strings in single quotes";
+  }
+  return new Error(`${message} (importing ${what})${remedy}`, { cause });
 }
 
 function copySettings(source: DatabaseSync, db: Database, table: string): void {

@@ -24,6 +24,7 @@ const LOCAL_FUNCTIONS =
   /^(?:total_changes|sqlite_(?:version|source_id|offset|compileoption_\w+)|fts5_source_id)$/u;
 /** dt's own tables, and those that describe the file. */
 const LOCAL_TABLES = /^(?:_dt_|dbstat$|sqlite_dbpage$)/iu;
+const NO_TEMPORARY = "temporary tables, views and triggers are not replicated";
 
 /**
  * Throws for SQL that would reach beyond its own call. One transaction holds a batch of calls, so a statement must neither end
@@ -97,6 +98,17 @@ export function isSkipped(
   }
 }
 
+/** Adds the statement and the remedy if `sql` has failed because it creates a temporary object. */
+export function explainTemporary(cause: unknown, sql: string): unknown {
+  if (!(cause instanceof Error) || cause.message !== NO_TEMPORARY) {
+    return cause;
+  }
+  const code = sql.replaceAll(NOT_KEYWORDS, (text) => (/^[-/]/u.test(text) ? " " : text));
+  const statement = /\bCREATE\s+(?:TEMP|[\w\s]*\btemp\.)[^;]*/iu.exec(code)?.[0] ?? code;
+  const remedy = "use an ordinary one, and drop it in the same migration";
+  return new Error(`${NO_TEMPORARY}; ${remedy}: ${statement.slice(0, 200)}`, { cause });
+}
+
 /** Decides one request of SQLite's authorizer. Returns null to allow it. */
 export function deniedReason(
   codes: typeof constants,
@@ -140,7 +152,7 @@ export function deniedReason(
         return "only a migration may change the schema";
       }
       if (database === "temp") {
-        return "temporary tables, views and triggers are not replicated";
+        return NO_TEMPORARY;
       }
       return [first, second].some((name) => LOCAL_TABLES.test(name ?? ""))
         ? "names that start with _dt_ are reserved"

@@ -20,8 +20,9 @@ import { EffectParts } from "./effect-parts.ts";
 import { ForeignKeys, PROBE_TABLES } from "./foreign-keys.ts";
 import type { Recording, Segment } from "./recording.ts";
 import { ReplicatedFunctions } from "./replicated-functions.ts";
+import { schemaWarnings } from "./schema-warnings.ts";
 import { removeCopies, restoreDatabase, streamDatabase } from "./snapshots.ts";
-import { usesForeignKeys, wordsOf } from "./sql-rules.ts";
+import { explainTemporary, usesForeignKeys, wordsOf } from "./sql-rules.ts";
 import { addRowidGuards, checksumTables, dropRowidGuards, quote } from "./tables.ts";
 
 /** `_dt_raft` has the group's records, which belong to this replica. `_dt_service` has the `Progress`, which snapshots carry. */
@@ -77,6 +78,8 @@ export class SqliteBackend implements Backend {
   /** The open transaction may have changed the schema. */
   #hasMigrated = false;
   #hasForeignKeys = true;
+  /** The running migrations have dropped a table, which turns off foreign key actions. */
+  #hasDropped = false;
   #isTrial = false;
   #hasTempFiles = false;
   #hasSetTempDirectory = false;
@@ -237,6 +240,7 @@ export class SqliteBackend implements Backend {
   migrate(migrations: Iterable<Migration>): void {
     const writer = this.#writer;
     const { isOldEntry } = writer;
+    this.#hasDropped = false;
     // A schema that already has such an index could not be read without the permission.
     const restricts = isOldEntry && !this.#functions.isIndexed;
     try {
@@ -253,7 +257,7 @@ export class SqliteBackend implements Backend {
     }
     this.#functions.checkMigration();
     if (!this.#hasForeignKeys) {
-      this.#foreignKeys.checkAllRows();
+      this.#foreignKeys.checkAllRows(this.#hasDropped);
     }
     if (writer.recording !== null) {
       this.#foreignKeys.readSchema();
@@ -291,6 +295,10 @@ export class SqliteBackend implements Backend {
       reader.access = null;
       throwIfUnreadable(reader);
     }
+  }
+
+  schemaWarnings(): string[] {
+    return [...schemaWarnings(this.#reader.db)];
   }
 
   checksum(budget: number, seed: number): number {
@@ -344,7 +352,10 @@ export class SqliteBackend implements Backend {
     const protectsChildren = writer.recording !== null;
     const isWatched = this.#isTrial && this.#hasForeignKeys && !writer.isOldEntry;
     let mustRestart = false;
+    let lastText = "";
     writer.onText = (sql) => {
+      lastText = sql;
+      this.#hasDropped ||= protectsChildren && /\bDROP\s+TABLE\b/iu.test(sql);
       mustRestart ||=
         isWatched &&
         !usesForeignKeys(wordsOf(sql), protectsChildren) &&
@@ -361,7 +372,7 @@ export class SqliteBackend implements Backend {
       }
     } catch (error) {
       if (!mustRestart) {
-        throw error;
+        throw explainTemporary(error, lastText);
       }
     } finally {
       writer.onText = null;
