@@ -87,22 +87,6 @@ test("new work, urgent work and the lanes together end near the deadline", async
   expect(turns.find((turn) => "long" in turn)).toEqual({ long: 5 });
 });
 
-test.each([
-  [5, 15],
-  [40, 40],
-  [500, 75],
-])("after waiting for %i ms of unscheduled work, urgent work gets %i ms", async (waitMs, ms) => {
-  while (scheduler.admitUrgent(1000)) {
-    work("first");
-  }
-  work("unscheduled", waitMs);
-  await nextTurn();
-  while (scheduler.admitUrgent(1000)) {
-    work("urgent");
-  }
-  expect(spent("urgent")).toBe(ms);
-});
-
 test("paced steps count by the clock if their estimate is too low", async () => {
   const steps = async () => {
     for (let step = 0; step < 20; step++) {

@@ -4,8 +4,6 @@
 const TURN_MS = 30;
 /** New work, urgent work and the lanes may each take this much of a turn. */
 const SHARE_MS = TURN_MS / 2;
-/** Urgent work that had to wait longer than its share runs as long as it has waited, up to this. */
-const MAX_URGENT_MS = 5 * SHARE_MS;
 /** The lanes get this much even after the deadline. */
 const MIN_LANES_MS = TURN_MS / 6;
 const MIN_TASK_MS = 1;
@@ -32,8 +30,6 @@ class Scheduler {
   /** When the running work must stop. */
   #endMs = 0;
   #urgentEndMs = 0;
-  /** Since when urgent work has been waiting. */
-  #urgentDeferredMs = Infinity;
   /** When the admitted steps will have ended, by their estimates. */
   #bookedMs = 0;
 
@@ -64,17 +60,12 @@ class Scheduler {
     const nowMs = performance.now();
     this.#start(nowMs);
     if (this.#urgentEndMs === 0) {
-      // Socket writes and garbage collection are not scheduled. Under overload, they take most of a turn.
-      const waitedMs = nowMs - this.#urgentDeferredMs;
-      this.#urgentEndMs = nowMs + Math.min(Math.max(SHARE_MS, waitedMs), MAX_URGENT_MS);
-      this.#urgentDeferredMs = Infinity;
+      this.#urgentEndMs = nowMs + SHARE_MS;
       this.#bookedMs = 0;
     }
     const isAdmitted = Math.max(nowMs, this.#bookedMs) < this.#urgentEndMs;
     if (isAdmitted) {
       this.book(cost, nowMs);
-    } else {
-      this.#urgentDeferredMs = Math.min(this.#urgentDeferredMs, nowMs);
     }
     return isAdmitted;
   }
