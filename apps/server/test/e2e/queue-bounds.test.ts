@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { globSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { MqClient, type Producer } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
@@ -85,10 +85,8 @@ async function heapOf({ pid }: ClusterNode, directory: string): Promise<Heap> {
 }
 
 function bytesBelow(directory: string): number {
-  if (!existsSync(directory)) {
-    return 0;
-  }
-  return readdirSync(directory, { recursive: true, encoding: "utf8" })
+  // Unlike a recursive `readdirSync`, this skips a directory that the node has just removed.
+  return globSync("**", { cwd: directory })
     .map((name) => statSync(join(directory, name), { throwIfNoEntry: false }))
     .reduce((sum, found) => sum + (found?.isFile() === true ? found.blocks * 512 : 0), 0);
 }
