@@ -82,6 +82,6 @@ function print(message: string, facts: object): void {
   try {
     writeSync(2, `dt: ${message} ${JSON.stringify(facts)}\n`);
   } catch {
-    // Standard error is closed or full, and there is no other place to say so.
+    // Standard error is closed or full, and this thread has no other log.
   }
 }
