@@ -1,9 +1,19 @@
 import { setImmediate } from "node:timers/promises";
 import { SimRandom } from "@dt/raft/testing";
 import { afterEach, expect, test, vi } from "vitest";
-import { type FaultyDisk, NOTHING_SURVIVES, randomCrash } from "../src/testing/index.ts";
+import { FaultyDisk, NOTHING_SURVIVES, randomCrash } from "../src/testing/index.ts";
 import { cutAt } from "./crash.ts";
-import { hotDirectory, isJournal, reopened, writeAll, type Member } from "./hot-directory.ts";
+import {
+  hotDirectory,
+  isJournal,
+  openMembers,
+  openOn,
+  reopened,
+  ROOMY,
+  writeAll,
+  type Member,
+} from "./hot-directory.ts";
+import { LogModel } from "./log-model.ts";
 
 const GROWING = { hotFlushes: 1, initialFileBytes: 16 << 10, fileBytes: 32 << 10 };
 
@@ -62,13 +72,40 @@ test("the files grow on a slow disk if flushes have to wait for a checkpoint", a
   await (await reopened(disk.crash(NOTHING_SURVIVES), models)).data.close();
 });
 
-test("a journal that has no space to grow stays in use", async () => {
+test("a journal that has no space to grow stays in use, and grows later", async () => {
   const { disk, data, models, members } = await directory(0);
   disk.capacityBytes = disk.usedBytes + (60 << 10);
   const before = data.sharedSyncs.syncs;
   await writeRounds(members);
   expect(replacements(disk)).toEqual([]);
   expect(data.sharedSyncs.syncs - before).toBe(12);
+  disk.capacityBytes = Infinity;
+  vi.spyOn(performance, "now").mockReturnValue(60_000);
+  await writeRounds(members);
+  expect(replacements(disk)).toHaveLength(2);
+  await (await reopened(disk.crash(NOTHING_SURVIVES), models)).data.close();
+});
+
+test("a journal that has no space warns once, and is created when there is space", async () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  const disk = new FaultyDisk();
+  const data = await openOn(disk, ROOMY);
+  const models = Array.from({ length: 4 }, () => new LogModel());
+  const members = await openMembers(data, models);
+  for (const [nowMs, freeBytes, isShared] of [
+    [0, 1 << 19, false],
+    [60_000, 1 << 19, false],
+    [61_000, Infinity, false],
+    [120_000, Infinity, true],
+  ] as const) {
+    now.mockReturnValue(nowMs);
+    disk.capacityBytes = disk.usedBytes + freeBytes;
+    await writeRounds(members);
+    await writeRounds(members);
+    expect(data.sharedSyncs.syncs > 0).toBe(isShared);
+  }
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("/data"), "StorageWarning");
   await (await reopened(disk.crash(NOTHING_SURVIVES), models)).data.close();
 });
 

@@ -4,6 +4,7 @@
 // or flushes have to wait for them. An empty `journal.tmp` of the new size is then synced and renamed over the file that is
 // no longer needed.
 import { join } from "node:path";
+import { messageOf } from "@dt/codec/internal";
 import { closeAll, removeIfThere } from "../fs/file-io.ts";
 import type { Done, FileSystem } from "../fs/file-system.ts";
 import {
@@ -27,6 +28,8 @@ const MAX_SYNCS_PER_SECOND = 1000;
 
 /** A new file needs free space for this many, so that it never takes the space that deletes need on a nearly full disk. */
 const FREE_FILES = 4;
+/** The delay before a file that could not be created is tried again. */
+const CREATE_RETRY_MS = 60_000;
 
 /** A journal file and the logs whose segments have not been synced since they wrote to it. */
 interface JournalPart {
@@ -45,7 +48,7 @@ export class JournalPair {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
   readonly #storeId: Buffer;
-  #maxFileBytes: number;
+  readonly #maxFileBytes: number;
   /** The capacity that both files should have. */
   #fileBytes: number;
   /** See `JournalLife`. */
@@ -53,6 +56,9 @@ export class JournalPair {
   /** Empty until the files are needed. The first one is active. */
   #parts: readonly JournalPart[] = [];
   #making: Promise<void> | null = null;
+  /** No file is created before this time. */
+  #createMs = 0;
+  #hasWarned = false;
   #epoch = 0;
   #isBroken = false;
   /** The time at which the active file was started. */
@@ -83,7 +89,7 @@ export class JournalPair {
     return this.#parts.length > 0;
   }
 
-  /** True if the files could not be created or `giveUp` was called. */
+  /** True after `giveUp`. */
   get isBroken(): boolean {
     return this.#isBroken;
   }
@@ -93,9 +99,11 @@ export class JournalPair {
     return Math.min(this.#parts[0]?.file.fileBytes ?? 0, this.#parts[1]?.file.fileBytes ?? 0);
   }
 
-  /** Starts creating the files. Idempotent. */
+  /** Starts creating the files, unless an attempt is running or has just failed. */
   make(): void {
-    this.#making ??= this.#make();
+    if (performance.now() >= this.#createMs) {
+      this.#making ??= this.#make();
+    }
   }
 
   /** Disables the journal after a failed write, which leaves the file's contents unknown. */
@@ -220,9 +228,9 @@ export class JournalPair {
         dirty: new Set<Participant>(),
         isBusy: false,
       }));
-    } catch {
+    } catch (error) {
       // Without a journal each flush is synced separately, which is slower but correct.
-      this.#isBroken = true;
+      this.#retryLater(error);
       await this.#giveBack(files);
     }
   }
@@ -234,9 +242,21 @@ export class JournalPair {
     const freeBytes = isLocal ? await nodeFileSystem.freeBytes?.(this.#directory) : undefined;
     // `fileBytes` is a capacity. The file is twice as large.
     if ((freeBytes ?? Infinity) < FREE_FILES * 2 * this.#fileBytes) {
-      throw new Error("too little free space for a journal file");
+      throw new Error("too little free space");
     }
     return JournalFile.create(this.#fileSystem, path, this.#fileBytes, this.#storeId);
+  }
+
+  #retryLater(error: unknown): void {
+    this.#createMs = performance.now() + CREATE_RETRY_MS;
+    if (!this.#hasWarned) {
+      this.#hasWarned = true;
+      process.emitWarning(
+        `dt cannot create a journal file in ${this.#directory}: ${messageOf(error)}. ` +
+          "Writes are durable, but need more syncs. It tries again every minute.",
+        "StorageWarning",
+      );
+    }
   }
 
   /** Files that cannot be removed now are removed at the next start. */
@@ -244,8 +264,10 @@ export class JournalPair {
     try {
       await closeAll(files.map((file) => () => file.close()));
       await removeJournal(this.#fileSystem, this.#directory);
+      this.#making = null;
     } catch {
       // The logs report disk errors on their own writes.
+      this.giveUp();
     }
   }
 
@@ -266,7 +288,8 @@ export class JournalPair {
     // A log whose segment cannot be synced stays dirty, which prevents the file from being reused.
     await Promise.all(Array.from({ length: CHECKPOINT_WIDTH }, next));
     this.#checkpointMs = performance.now();
-    if (this.isMade && part.dirty.size === 0 && part.file.fileBytes < this.#fileBytes) {
+    const mayCreate = this.isMade && this.#checkpointMs >= this.#createMs;
+    if (mayCreate && part.dirty.size === 0 && part.file.fileBytes < this.#fileBytes) {
       this.#growing = this.#grow(part);
       await this.#growing;
     }
@@ -281,10 +304,9 @@ export class JournalPair {
     const smaller = part.file;
     try {
       part.file = await this.#makeFile(JOURNAL_TEMPORARY_NAME);
-    } catch {
-      // The disk may be full. The smaller file still works, and another attempt would take the logs' space.
-      this.#maxFileBytes = smaller.fileBytes;
-      this.#fileBytes = smaller.fileBytes;
+    } catch (error) {
+      // The smaller file still works.
+      this.#retryLater(error);
       return;
     }
     try {
