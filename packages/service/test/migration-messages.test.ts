@@ -23,7 +23,10 @@ const shop = (...migrations: Migration[]) =>
   });
 
 const readiness = (cluster: Cluster, nodeId: number) => () =>
-  cluster.nodes.get(nodeId)?.ready({ timeoutMs: 0 }).catch(String);
+  cluster.nodes
+    .get(nodeId)
+    ?.ready({ timeoutMs: 0 })
+    .catch(({ message, cause }) => `${message} | ${cause}`);
 
 async function warningsOf(...migrations: Migration[]): Promise<string> {
   const cluster = await Cluster.start(shop(...migrations), 1);
@@ -78,7 +81,9 @@ describe("migrations", NEEDS_SQLITE, () => {
     for (const nodeId of [1, 2, 3]) {
       await expect
         .poll(readiness(cluster, nodeId), { timeout: TIMEOUT.timeoutMs })
-        .toMatch(/use an ordinary one.*: CREATE TEMPORARY TABLE `copy` AS SELECT \* FROM c$/u);
+        .toMatch(
+          /server's log \| .*use an ordinary one.*: CREATE TEMPORARY TABLE `copy` AS SELECT \* FROM c$/u,
+        );
     }
     const client = await cluster.connect(Broken);
     await expect(client.run("SELECT 1")).rejects.toThrow(/see the server's log$/u);
@@ -89,6 +94,13 @@ describe("migrations", NEEDS_SQLITE, () => {
   test("explain that DROP TABLE turns cascades off", async () => {
     const { upgraded } = await openSqlite("effects", [`${TABLES}; DELETE FROM p; DROP TABLE old`]);
     expect(upgraded).toContain("DROP TABLE turns off ON DELETE actions");
+  });
+
+  test("name the table whose imported row breaks a constraint", async () => {
+    const sql =
+      "CREATE TABLE z (a CHECK (a > 0)); PRAGMA ignore_check_constraints = 1; INSERT INTO z VALUES (0)";
+    const { upgraded } = await openSqlite("effects", [fileWith(sql)].map(importDatabase));
+    expect(upgraded).toMatch(/DT_SERVICE_CONSTRAINT.*importing table z\)/u);
   });
 
   test("name the file and the object that an import cannot copy", async () => {

@@ -201,7 +201,9 @@ describe("a release", NEEDS_SQLITE, () => {
       .slice(0, -1)
       .forEach((sql) => db.run(sql));
   const remove = inFunction(
-    "DELETE FROM customers WHERE id = 2 /* no DROP TABLE */; CREATE TABLE junk (a); DROP TABLE junk;",
+    `DELETE FROM customers WHERE id = 2 /* no DROP TABLE */; CREATE TABLE junk (a); DROP TABLE main.junk;
+    CREATE TABLE "a-""b" (id PRIMARY KEY, up REFERENCES "a-""b"); INSERT INTO [a-"b] VALUES (1, 1); DROP TABLE "a-""b";
+    CREATE TABLE é (id PRIMARY KEY); CREATE TABLE b (id REFERENCES é); DROP TABLE IF EXISTS é; DROP TABLE /* x */ [b];`,
   );
 
   test.each([
@@ -218,6 +220,18 @@ describe("a release", NEEDS_SQLITE, () => {
       expect(await client.run("SELECT customer FROM invoices")).toEqual([[1], [1], [1]]);
       expect(await client.run("SELECT * FROM customers")).toEqual([[1, "ann@example.com"]]);
       expect(cluster.logs.get(1)).toEqual([]);
+    },
+  );
+
+  test.each(['"a""b"', "main.[a b]", "`main`.`É`"])(
+    "keeps child rows if a function rebuilds %s",
+    async (table) => {
+      const name = table.split(".").at(-1);
+      const create = `CREATE TABLE ${table} (id PRIMARY KEY); INSERT INTO ${table} VALUES (1);`;
+      const child = `CREATE TABLE c (id REFERENCES ${name} ON DELETE CASCADE); INSERT INTO c VALUES (1)`;
+      const Shop = shop("database", create + child, inFunction(`DROP TABLE ${table}; ${create}`));
+      const client = await (await Cluster.start(Shop, 1)).connect(Shop);
+      expect(await client.run("SELECT * FROM c")).toEqual([[1]]);
     },
   );
 

@@ -134,13 +134,16 @@ test("a slow live read is logged, ends with an error, and does not run again", a
 });
 
 test("a replica read waits for the same read on another node, unless that is known to be brief", () => {
-  const context = { group: { options: { electionTimeoutMinMs: 1500 } }, after: () => () => {} };
+  const context = {
+    group: { options: { electionTimeoutMinMs: 1500, heartbeatMs: 300 } },
+    after: () => () => {},
+  };
   const calls = new SlowCalls(context as never);
   const reports = [
     ["running", 300],
     ["returned", 1000],
     ["running", 300],
-    ["running", 1500],
+    ["running", 1200],
     ["running", 300],
   ] as const;
   const waits = reports.map(

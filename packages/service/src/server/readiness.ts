@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CONFIG_GROUP_ID, type RunningNode } from "@dt/cluster";
-import { is } from "@dt/codec/internal";
+import { is, messageOf } from "@dt/codec/internal";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker, MethodError, UNAVAILABLE } from "../errors.ts";
 import { SHARDS } from "./service-kind.ts";
@@ -31,12 +31,16 @@ export async function whenReady(
       return;
     }
     if (closing.aborted || performance.now() >= endMs) {
-      throw new MethodError(UNAVAILABLE, `the node is not ready: ${obstacle}`);
+      const cause = obstacle instanceof Error ? { cause: obstacle.cause } : {};
+      throw new MethodError(UNAVAILABLE, `the node is not ready: ${messageOf(obstacle)}`, cause);
     }
   }
 }
 
-function obstacleOf({ groupId, shards }: ReplicatedService, node: RunningNode): string | null {
+function obstacleOf(
+  { groupId, shards }: ReplicatedService,
+  node: RunningNode,
+): Error | string | null {
   const config = problemOf(node, CONFIG_GROUP_ID);
   if (config !== null) {
     return `the config group ${config}`;
@@ -47,9 +51,16 @@ function obstacleOf({ groupId, shards }: ReplicatedService, node: RunningNode): 
       return `shard ${shard} has not been created`;
     }
     const isMember = members.some(({ nodeId }) => nodeId === node.configGroup.nodeId);
+    const name = `shard ${shard} (group ${groupId + shard})`;
     const problem = isMember ? problemOf(node, groupId + shard) : null;
     if (problem !== null) {
-      return `shard ${shard} (group ${groupId + shard}) ${problem}`;
+      return `${name} ${problem}`;
+    }
+    const group = isMember ? node.raft.group(groupId + shard) : null;
+    const migration = group && SHARDS.get(group)?.migrationProblem();
+    if (migration) {
+      const cause = migration instanceof Error ? migration.cause : undefined;
+      return new Error(`${name} cannot use this version: ${messageOf(migration)}`, { cause });
     }
   }
   return null;
@@ -70,6 +81,5 @@ function problemOf({ raft }: RunningNode, groupId: number): string | null {
   if (group.freshness().ageMs > group.options.electionTimeoutMaxMs) {
     return "has not caught up";
   }
-  const migration = SHARDS.get(group)?.migrationProblem() ?? null;
-  return migration === null ? null : `cannot use this version: ${migration}`;
+  return null;
 }

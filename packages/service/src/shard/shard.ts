@@ -67,7 +67,7 @@ export class Shard {
   }
 
   /** See `Upgrader.migrationProblem`. */
-  migrationProblem(): string | null {
+  migrationProblem(): Error | string | null {
     return this.#upgrader.migrationProblem();
   }
 

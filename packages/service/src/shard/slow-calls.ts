@@ -16,7 +16,7 @@ const MAX_LIVE_MS = 3000;
 const RUNS = 4;
 
 interface KnownCall extends SlowCall {
-  /** The call has returned within the election timeout, and has not run longer since. */
+  /** The call has returned too soon to cause an election, and has not run longer since. */
   readonly isBrief: boolean;
   readonly cancel: () => void;
 }
@@ -56,8 +56,9 @@ export class SlowCalls {
     const { key, ms, state } = call;
     const keptMs = Math.min(state === "running" ? SILENCE_MS + ms : Infinity, REMEMBERED_MS);
     const before = this.#calls.get(key);
+    const { electionTimeoutMinMs, heartbeatMs } = this.#context.group.options;
     const isBrief =
-      ms < this.#context.group.options.electionTimeoutMinMs &&
+      ms < electionTimeoutMinMs - heartbeatMs &&
       (state === "returned" || (state === "running" && before?.isBrief === true));
     before?.cancel();
     const cancel = this.#context.after(keptMs, () => this.#calls.delete(key));
@@ -74,10 +75,7 @@ export class SlowCalls {
   /** The error for a live read that has run for `ms`, or null if the leader can afford that. */
   liveError(name: string, ms: number): Rejection | null {
     const { options, configuration } = this.#context.group;
-    const safeMs =
-      configuration.voters.length > 1
-        ? options.electionTimeoutMinMs - options.heartbeatMs
-        : Infinity;
+    const safeMs = configuration.voters.length > 1 ? options.electionTimeoutMinMs : Infinity;
     return ms < Math.max(REPORT_MS, Math.min(safeMs, MAX_LIVE_MS))
       ? null
       : new Rejection(

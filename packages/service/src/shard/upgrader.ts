@@ -1,5 +1,4 @@
 import type { LeaderTasks, LeaderTerm } from "@dt/cluster/internal";
-import { messageOf } from "@dt/codec/internal";
 import { CHECKED, EFFECTS, Fit, hasSame, isMethod, isMigration } from "../replica/capabilities.ts";
 import { DECLINED, encodeJson, EntryKind, failureOf, type Upgrade } from "../replica/entries.ts";
 import { migrationMs } from "./long-work.ts";
@@ -28,7 +27,7 @@ export class Upgrader {
   #attempt: Promise<void> | null = null;
   #retryMs = -Infinity;
   /** Why the migrations failed when this node last ran them; null if they did not. */
-  #failure: string | null = null;
+  #failure: Error | null = null;
   /** When to try the pending migrations on this replica again. */
   #rehearseMs = -Infinity;
   /** The last term in which an attempt has ended with this node as the leader. */
@@ -62,7 +61,7 @@ export class Upgrader {
    * Why this version's migrations keep a node with a database from being ready, or null. A follower runs them on its replica and undoes
    * them, so that a rolling deploy stops at its first node, while the old version still serves.
    */
-  migrationProblem(): string | null {
+  migrationProblem(): Error | string | null {
     const context = this.#context;
     const { group, replica, logger } = context;
     const { progress } = replica;
@@ -238,11 +237,11 @@ export class Upgrader {
     }
   }
 
-  /** Only for `ready`. Clients receive `obstacle`, which must not reveal an unexpected error. */
-  #withCause(failure: readonly unknown[]): string {
+  /** The message does not reveal an unexpected error, because a readiness probe may return it. */
+  #withCause(failure: readonly unknown[]): Error {
     const name = /^migration \d+/u.exec(String(failure[1]))?.[0] ?? "";
     const cause = this.#context.replica.runner.lastErrors.get(name);
-    return `a migration failed with ${failure.join(": ")}${cause === undefined ? "" : `. Cause: ${messageOf(cause)}`}`;
+    return new Error(`a migration failed with ${failure.join(": ")}`, { cause });
   }
 
   /** Records and logs a failure. Throws DT_RAFT_NOT_LEADER if the attempt must be repeated. */

@@ -1,10 +1,11 @@
 import type { DatabaseSync } from "node:sqlite";
 import { CONSTRAINT, Rejection } from "../errors.ts";
-import { wordsOf } from "./sql-rules.ts";
+import { droppedTable } from "./sql-rules.ts";
+import { quote } from "./tables.ts";
 
 const FIND_ORPHAN = 'SELECT "table" AS child, parent FROM pragma_foreign_key_check LIMIT 1';
-const FIND_CHILD = `SELECT 1 FROM sqlite_schema AS child, pragma_foreign_key_list(child.name)
-  WHERE child.type = 'table' AND "table" = ? COLLATE NOCASE`;
+const FIND_CHILDREN = `SELECT child.name, "from" FROM sqlite_schema AS child, pragma_foreign_key_list(child.name)
+  WHERE child.type = 'table' AND "table" = ? COLLATE NOCASE AND child.name <> "table" COLLATE NOCASE`;
 const FIND_DEFERRED = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND sql LIKE '%DEFERRED%'";
 
 /** The temporary tables that `checkDeferred` needs. */
@@ -32,10 +33,17 @@ export class ForeignKeys {
     this.mayDefer = this.#db.prepare(FIND_DEFERRED).get() !== undefined;
   }
 
-  /** Whether this text only drops a table to which no foreign key refers. */
+  /** Whether this text only drops a table to which no row of another table refers. */
   dropsUnreferenced(sql: string): boolean {
-    const table = /^\s*DROP\s+TABLE\s+(?:IF\s+EXISTS\s+)?(\w+)[\s;]*$/iu.exec(wordsOf(sql))?.[1];
-    return table !== undefined && this.#db.prepare(FIND_CHILD).get(table) === undefined;
+    const table = droppedTable(sql);
+    if (table === null) {
+      return false;
+    }
+    const children = this.#db.prepare(FIND_CHILDREN).all(table);
+    return children.every(({ name, from }) => {
+      const find = `SELECT 1 FROM ${quote(String(name))} WHERE ${quote(String(from))} NOT NULL`;
+      return this.#db.prepare(find).get() === undefined;
+    });
   }
 
   checkAllRows(hasDropped: boolean): void {

@@ -40,6 +40,12 @@ const OBJECTS = `
  */
 export function importDatabase(
   path: string,
+  options: { readonly rejectTimeZones?: boolean | undefined } | undefined,
+): (db: Database) => void;
+/** Creates a migration that copies the schema and the rows of a SQLite file. It only warns of `localtime` and `utc`. */
+export function importDatabase(path: string): (db: Database) => void;
+export function importDatabase(
+  path: string,
   options: { readonly rejectTimeZones?: boolean | undefined } = {},
 ): (db: Database) => void {
   const migration = (db: Database): void => {
@@ -48,7 +54,7 @@ export function importDatabase(
     // SQLite's own error names neither the file nor the cause.
     accessSync(path, constants.R_OK);
     let source: DatabaseSync | undefined;
-    let what = path;
+    let object: string | null = null;
     try {
       source = new (loadSqlite().DatabaseSync)(path, { readOnly: true, readBigInts: true });
       source.exec("BEGIN");
@@ -57,7 +63,7 @@ export function importDatabase(
         MIGRATION_LOGGERS.get(db)?.warn({ path }, `${path} has no tables, so nothing is imported`);
       }
       for (const { name, type, sql, wr } of objects) {
-        what = `${String(type)} ${String(name)} of ${path}`;
+        object = `${String(type)} ${String(name)}`;
         checkDefinition(String(name), String(sql), options.rejectTimeZones ?? false);
         db.run(String(sql));
         const module = /^CREATE VIRTUAL\b.*?\bUSING\s+(\w+)/isu
@@ -72,13 +78,13 @@ export function importDatabase(
           copyRows(source, db, String(name), wr === 0n, language?.[1]);
         }
       }
-      what = path;
+      object = null;
       if (db.get("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'") !== undefined) {
         db.run("DELETE FROM sqlite_sequence");
         copyRows(source, db, "sqlite_sequence", false);
       }
     } catch (error) {
-      throw error instanceof Rejection ? error : importError(error, what);
+      throw importError(error, path, object);
     } finally {
       source?.close();
     }
@@ -103,8 +109,13 @@ function checkDefinition(name: string, sql: string, rejectTimeZones: boolean): v
   }
 }
 
-function importError(cause: unknown, what: string): Error {
+function importError(cause: unknown, path: string, object: string | null): Error {
   const { errcode, message } = cause as Error & { readonly errcode?: number };
+  if (cause instanceof Rejection) {
+    // Clients receive this message, so it omits the path.
+    return new Rejection(cause.code, `${message} (importing ${object ?? "a file"})`, { cause });
+  }
+  const what = object === null ? path : `${object} of ${path}`;
   let remedy = "";
   if (DAMAGED.has(errcode)) {
     remedy = "; the file is truncated, damaged or not a SQLite database, so copy it again";

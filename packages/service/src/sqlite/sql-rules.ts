@@ -11,6 +11,8 @@ export type StatementKind = "query" | "rows" | "other";
 
 /** Strings, quoted names and comments. */
 const NOT_KEYWORDS = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[^]*?(?:\*\/|$)/gu;
+const DROP_TABLE =
+  /^\s*DROP\s+TABLE\b\s*(?:IF\s+EXISTS\b\s*)?(?:['"`[]?main['"`\]]?\s*\.\s*)?(?:([\w$\P{ASCII}]+)|\[([^\]]*)\]|(['"`])((?:\3\3|(?!\3)[^])*)\3)[\s;]*$/iu;
 /** The pragmas that change nothing. Full-text and R-tree tables use the first two themselves. */
 const PRAGMAS: ReadonlySet<string> = new Set([
   "data_version",
@@ -52,6 +54,16 @@ export function keywordsOf(sql: string): string {
 /** Like `keywordsOf`, but keeps a quoted word without its quotes. */
 export function wordsOf(sql: string): string {
   return sql.replaceAll(NOT_KEYWORDS, (text) => ` ${/^['"`[](\w+).$/u.exec(text)?.[1] ?? ""} `);
+}
+
+function withoutComments(sql: string): string {
+  return sql.replaceAll(NOT_KEYWORDS, (text) => (/^[-/]/u.test(text) ? " " : text));
+}
+
+/** The table's name if the text is one `DROP TABLE` statement, or null. */
+export function droppedTable(sql: string): string | null {
+  const [, bare, bracketed, mark = "", quoted] = DROP_TABLE.exec(withoutComments(sql)) ?? [];
+  return bare ?? bracketed ?? quoted?.replaceAll(mark + mark, mark) ?? null;
 }
 
 export function kindOf(sql: string): StatementKind {
@@ -103,7 +115,7 @@ export function explainTemporary(cause: unknown, sql: string): unknown {
   if (!(cause instanceof Error) || cause.message !== NO_TEMPORARY) {
     return cause;
   }
-  const code = sql.replaceAll(NOT_KEYWORDS, (text) => (/^[-/]/u.test(text) ? " " : text));
+  const code = withoutComments(sql);
   const statement = /\bCREATE\s+(?:TEMP|[\w\s]*\btemp\.)[^;]*/iu.exec(code)?.[0] ?? code;
   const remedy = "use an ordinary one, and drop it in the same migration";
   return new Error(`${NO_TEMPORARY}; ${remedy}: ${statement.slice(0, 200)}`, { cause });
