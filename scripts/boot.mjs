@@ -47,6 +47,7 @@ const commands = {
   start: (args) => [build, step("start", "dt", "dev", "--nodes", "3", ...args)],
   build: () => [build],
   release: () => [build, step("release", "node", "scripts/release/main.mjs")],
+  vendor: (args) => [build, step("vendor", "node", "scripts/vendor.mjs", ...args)],
   // Arguments go to turbo: more tasks, or a filter. The layer check needs @dt/tools with any filter.
   check: (args) => [
     turbo("lint", "test:unit", ...args),

@@ -1,5 +1,4 @@
 // Writes the release artifacts and their checksums to release/. It reads the build and never changes it.
-import { execFileSync } from "node:child_process";
 import { hash } from "node:crypto";
 import {
   cpSync,
@@ -12,7 +11,9 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { products, readManifest, root } from "../workspaces.mjs";
+import { readManifest, root } from "../workspaces.mjs";
+import { archive } from "./archive.mjs";
+import { LIBRARIES, packLibrary } from "./libraries.mjs";
 import { stagePackage } from "./package.mjs";
 import { stageServer } from "./server.mjs";
 
@@ -25,30 +26,19 @@ try {
   mkdirSync(output);
 
   stagePackage(join(scratch, "package"));
-  archive("package", `dt-${version}.tgz`);
+  archive(join(scratch, "package"), join(output, `dt-${version}.tgz`));
 
   const server = `dt-${version}-${process.platform}-${process.arch}`;
   stageServer(join(scratch, server), join(scratch, "package"));
-  archive(server, `${server}.tar.gz`);
+  archive(join(scratch, server), join(output, `${server}.tar.gz`));
 
   stageChart(join(scratch, "dt"));
-  archive("dt", `dt-chart-${version}.tgz`);
+  archive(join(scratch, "dt"), join(output, `dt-chart-${version}.tgz`));
 
-  packLibraries();
+  LIBRARIES.forEach((name) => packLibrary(name, output, scratch));
   writeChecksums();
 } finally {
   rmSync(scratch, { recursive: true, force: true });
-}
-
-/**
- * Archives a staged directory. Root extracts owners and modes as they are, so neither may come from the builder.
- * @param {string} directory
- * @param {string} name
- */
-function archive(directory, name) {
-  const options = { cwd: scratch, env: { ...process.env, COPYFILE_DISABLE: "1" } };
-  execFileSync("chmod", ["-R", "a+rX,go-w", directory], options);
-  execFileSync("tar", ["--owner=0", "--group=0", "-czf", join(output, name), directory], options);
 }
 
 /** @param {string} directory */
@@ -56,14 +46,6 @@ function stageChart(directory) {
   cpSync(join(root, "deploy/chart"), directory, { recursive: true });
   const file = join(directory, "Chart.yaml");
   writeFileSync(file, readFileSync(file, "utf8").replaceAll("0.0.0-dev", version));
-}
-
-function packLibraries() {
-  for (const cwd of products.map((workspace) => join(root, workspace))) {
-    if (readManifest(cwd).private !== true) {
-      execFileSync("pnpm", ["pack", "--pack-destination", output], { cwd });
-    }
-  }
 }
 
 function writeChecksums() {

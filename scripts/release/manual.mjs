@@ -1,9 +1,10 @@
-import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { root } from "../workspaces.mjs";
 
 /** The files outside docs/ that the manual refers to. */
 export const MANUAL_FILES = [
-  "{README,ARCHITECTURE}.md",
+  "{README,ARCHITECTURE,CHANGELOG}.md",
   "apps/*/README.md",
   "deploy/**",
   "examples/README.md",
@@ -42,6 +43,31 @@ export function relinkManual(directory) {
         throw new Error(`${page} links to ${target}, which the package lacks`);
       }
       return label;
+    });
+    writeFileSync(file, text);
+  }
+}
+
+/**
+ * Adds the manual to a staged library. A link to a file that the library lacks becomes text.
+ * @param {string} directory
+ * @param {string} name
+ */
+export function stageLibraryManual(directory, name) {
+  const home = `packages/${name}/`;
+  const packedPath = (path) => join(directory, path.replace(home, ""));
+  const manual = globSync("docs/**/*.md", { cwd: root });
+  manual.forEach((page) => cpSync(join(root, page), packedPath(page)));
+  for (const page of [`${home}README.md`, `${home}CHANGELOG.md`, ...manual]) {
+    const file = packedPath(page);
+    const text = readFileSync(file, "utf8").replaceAll(LINK, (link, label, href) => {
+      if (href === undefined) {
+        return link.replaceAll('from "dt/', 'from "@dt/');
+      }
+      const target = join(dirname(page), href);
+      return (target.startsWith(home) || target.startsWith("docs/")) && existsSync(packedPath(target))
+        ? link.replace(`](${href}`, `](${relative(dirname(file), packedPath(target))}`)
+        : label;
     });
     writeFileSync(file, text);
   }

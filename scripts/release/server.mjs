@@ -35,7 +35,7 @@ export function stageServer(directory, stagedPackage) {
   for (const file of ["LICENSE", "deploy/dt.service", "deploy/dt@.service"]) {
     cpSync(join(root, file), join(directory, file));
   }
-  for (const name of ["README.md", "ARCHITECTURE.md", "docs", "examples"]) {
+  for (const name of ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "docs", "examples"]) {
     symlinkSync(join("lib", name), join(directory, name));
   }
   const dependencies = copyDependencies(lib);

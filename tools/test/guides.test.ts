@@ -22,10 +22,9 @@ for (const page of globSync("docs/guides/*.md", { cwd: root })) {
 
 test("the README's examples work", async () => {
   const [first, ...examples] = stepsOf(readGuide("README.md"));
-  // The first block has the commands of a clone. Its `npm start` starts this cluster.
+  // The first block has the commands of a clone.
   expect(first).toMatchObject({ text: expect.stringMatching(/^npm start /u) as unknown });
-  const start = { text: "npx dt dev --nodes 3", expected: ["The cluster serves"] };
-  await follow([{ line: 0, kind: "background", ...start }, ...examples]);
+  await follow(examples);
 });
 
 const READMES = globSync(["packages/*/README.md", "apps/server/README.md"], { cwd: root });
@@ -55,6 +54,7 @@ describe("the check of a page", () => {
     ["a failing command", block("sh", "false\necho done"), "line 1"],
     ["a command that should fail", block("sh fails", "true"), "line 1"],
     ["other output", block("sh", "echo one") + block("text", "two"), "printed:\none"],
+    ["other output than its comment", block("sh", "echo one # prints: one, two"), "and not: two"],
     ["a type error", block("ts", 'export const a: number = "1";'), "TS2322"],
   ])("fails for %s", async (_name, page, message) => {
     await expect(follow(stepsOf(page))).rejects.toThrow(message);

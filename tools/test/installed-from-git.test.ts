@@ -102,8 +102,8 @@ describe("installed from git", needs("a git checkout", existsSync(join(root, ".g
   });
 });
 
-/** The first program in a package's README. */
+/** The first program in a package's README, with the import names of the `dt` package. */
 function readmeExample(directory: string): string {
   const readme = readFileSync(join(root, directory, "README.md"), "utf8");
-  return /```ts\n([\s\S]*?)```/u.exec(readme)?.[1] ?? "";
+  return /```ts\n([\s\S]*?)```/u.exec(readme)?.[1]?.replaceAll('"@dt/', '"dt/') ?? "";
 }

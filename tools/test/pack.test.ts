@@ -127,17 +127,17 @@ function run(directory: string, file: string, ...args: string[]): string {
   });
 }
 
-/** The example of a package's README, with the import names that docs/install.md gives for separate libraries. */
+/** The example of a package's README. */
 function readmeExample(name: string): string {
   const readme = readFileSync(join(unpacked(name), "README.md"), "utf8");
   const example = readme.slice(readme.indexOf("## Example"));
   const code = /```ts\n([\s\S]*?)```/.exec(example)?.[1];
   assert.ok(code, `the README of ${name} has an example`);
-  return code.replaceAll('"dt/', '"@dt/');
+  return code;
 }
 
 describe("packed packages", () => {
-  test("contain code, types, README and license, but no tests or sources", () => {
+  test("contain code, types, README and license, but no tests", () => {
     for (const name of PACKAGES) {
       const files = readdirSync(unpacked(name), {
         recursive: true,
@@ -154,7 +154,7 @@ describe("packed packages", () => {
       }
       const strange = files.filter(
         (file) =>
-          /\.test\.|\.kit\.|(?<!\.d)\.ts$|tsbuildinfo/.test(file) || /^(src|test)\b/.test(file),
+          /\.test\.|\.kit\.|tsbuildinfo|^test\b/.test(file),
       );
       assert.deepEqual(strange, [], name);
     }

@@ -33,7 +33,7 @@ test.each([
 ])("the README of %s shows the example %s as it is", (name, example) => {
   const read = (path: string): string => readFileSync(join(root, "packages", name, path), "utf8");
   const block = `\`\`\`ts\n${read(`examples/${example}.ts`)}\`\`\``;
-  expect(read("README.md").replaceAll('"dt/', '"@dt/')).toContain(block);
+  expect(read("README.md")).toContain(block);
 });
 
 test("no handwritten user page has more than 2,500 words of prose", () => {

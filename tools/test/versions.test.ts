@@ -10,7 +10,7 @@ function versionOf(directory: string): string {
   return JSON.parse(readFileSync(join(root, directory, "package.json"), "utf8")).version;
 }
 
-test.each(globSync(["packages/*", "apps/*"], { cwd: root }))(
+test.each([".", ...globSync(["packages/*", "apps/*"], { cwd: root })])(
   "the changelog of %s begins with its version",
   (directory) => {
     const changelog = readFileSync(join(root, directory, "CHANGELOG.md"), "utf8");

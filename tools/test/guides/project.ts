@@ -14,6 +14,7 @@ export const root = fileURLToPath(new URL("../../../../", import.meta.url));
 /** What the pages install, and where the checkout has it. installed-from-git.test.ts covers the real install. */
 const INSTALLED = new Map([
   ["dt", "."],
+  ["@dt", "packages"],
   [".bin/dt", "apps/cli/bin/dt.mjs"],
   ...["@types", "@bufbuild", "typescript", "ts-proto", "zod", "pino", "protobufjs"].map(
     (name) => [name, `node_modules/${name}`] as const,

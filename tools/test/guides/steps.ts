@@ -32,7 +32,8 @@ export function stepsOf(page: string): Step[] {
     } else if (info === "ts") {
       steps.push({ line, kind: "snippet", text });
     } else if (shellKind !== undefined) {
-      steps.push({ line, kind: shellKind, text, expected: [] });
+      const expected = text.match(/(?<=# prints: ).+/gu)?.flatMap((each) => each.split(", ")) ?? [];
+      steps.push({ line, kind: shellKind, text, expected });
     } else if (info === "text" && previous !== undefined && "expected" in previous) {
       previous.expected.push(...text.split("\n").filter((each) => each.trim() !== ""));
     } else if (info !== "mermaid") {

@@ -1,4 +1,5 @@
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
+import { formatResult, type OutputFormat } from "../harness/report.ts";
 import { runRounds, warmUpMs, type WarmUp } from "../harness/rounds.ts";
 import { median, rounded } from "../harness/statistics.ts";
 import { pause, poll } from "../harness/wait.ts";
@@ -41,7 +42,14 @@ export function compareFailoverCommand(): Workload {
     .warmUp()
     .dir()
     .output()
-    .runs(compareFailover);
+    .runs(compareFailover, format);
+}
+
+function format(result: FailoverComparison, output: OutputFormat): string {
+  const { workload, ours, peer, gapRatio } = result;
+  const text = ({ medianMs, gapsMs }: Gaps): string => `${medianMs} ms (${gapsMs.join(", ")})`;
+  const table = { workload, dt: text(ours), etcd: text(peer), gapRatio };
+  return formatResult(output === "json" ? result : table, output);
 }
 
 /** Each round starts a new cluster with default settings. */
