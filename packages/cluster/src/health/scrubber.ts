@@ -1,3 +1,4 @@
+import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "@dt/codec/internal";
 import type { Logger, RaftServer } from "@dt/raft";
@@ -7,6 +8,9 @@ const START_MS = 10_000;
 const PAUSE_MS = 600_000;
 /** The scrubber pauses after this many bytes. Opening the files of a group counts as much. */
 const STEP_BYTES = 256 << 10;
+/** While the event loop's utilization exceeds `BUSY`, the rate is divided by `BUSY_SLOWDOWN`. */
+const BUSY = 0.5;
+const BUSY_SLOWDOWN = 4;
 
 /** Reads the logs and snapshots of all replicas in the background, so that corruption is found while other copies are intact. */
 export class Scrubber {
@@ -30,6 +34,13 @@ export class Scrubber {
   async #run(raft: RaftServer, bytesPerSecond: number, logger: Logger): Promise<never> {
     const { signal } = this.#closing;
     const pause = (ms: number): Promise<void> => sleep(ms, undefined, { signal, ref: false });
+    const pace = async (ms: number): Promise<void> => {
+      const before = performance.eventLoopUtilization();
+      await pause(ms);
+      if (performance.eventLoopUtilization(before).utilization > BUSY) {
+        await pause((BUSY_SLOWDOWN - 1) * ms);
+      }
+    };
     for (await pause(START_MS); ; await pause(PAUSE_MS)) {
       let isFull = true;
       const ids = raft.groups().map(({ groupId }) => groupId);
@@ -42,7 +53,7 @@ export class Scrubber {
           for await (const read of group?.scrub() ?? []) {
             bytes += read;
             if (bytes >= STEP_BYTES) {
-              await pause((1000 * bytes) / bytesPerSecond);
+              await pace((1000 * bytes) / bytesPerSecond);
               bytes = 0;
             }
           }

@@ -11,6 +11,9 @@ import type { LogParts } from "../log-parts.ts";
 import { scanThrough } from "../recover/damage.ts";
 import { Segment } from "../segment/segment.ts";
 
+/** Each report passes through several generators, which costs more than checking a small flush. */
+const REPORT_BYTES = 64 << 10;
+
 /** Scans a segment of an open log as recovery would. Yields the size of each flush, and each gap. Ends when `isLive` turns false. */
 export async function* scrubSegment(
   fileSystem: FileSystem,
@@ -26,6 +29,7 @@ export async function* scrubSegment(
   try {
     await restoreHeader(fileSystem, file, segment, isLive, onRepaired);
     const whole = withTail(file, endOffset, pieces);
+    let unreported = 0;
     for await (const { flush, gap } of scanThrough(whole, scanned, { index, chain })) {
       if (!isLive() || segment.nextIndex < index) {
         return;
@@ -35,12 +39,17 @@ export async function* scrubSegment(
       scanned.lastChain = last?.chain ?? scanned.lastChain;
       scanned.lastTerm = segment.termAt(scanned.nextIndex - 1);
       if (gap === null) {
-        yield flush.batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+        unreported += flush.batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+        if (unreported >= REPORT_BYTES) {
+          yield unreported;
+          unreported = 0;
+        }
       } else if (gap.lastIndex >= gap.firstIndex) {
         segment.resumeAt(gap.lastIndex + 1, gap.chain, gap.endOffset);
         yield gap;
       }
     }
+    yield unreported;
   } finally {
     await file.close();
   }
