@@ -65,7 +65,8 @@ export function stageLibraryManual(directory, name) {
         return link.replaceAll('from "dt/', 'from "@dt/');
       }
       const target = join(dirname(page), href);
-      return (target.startsWith(home) || target.startsWith("docs/")) && existsSync(packedPath(target))
+      return (target.startsWith(home) || target.startsWith("docs/")) &&
+        existsSync(packedPath(target))
         ? link.replace(`](${href}`, `](${relative(dirname(file), packedPath(target))}`)
         : label;
     });

@@ -152,10 +152,7 @@ describe("packed packages", () => {
       ]) {
         assert.ok(files.includes(wanted), `${name}: ${wanted}`);
       }
-      const strange = files.filter(
-        (file) =>
-          /\.test\.|\.kit\.|tsbuildinfo|^test\b/.test(file),
-      );
+      const strange = files.filter((file) => /\.test\.|\.kit\.|tsbuildinfo|^test\b/.test(file));
       assert.deepEqual(strange, [], name);
     }
   });

@@ -91,7 +91,7 @@ test("a journal that has no space warns once, and is created when there is space
   const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
   const disk = new FaultyDisk();
   const data = await openOn(disk, ROOMY);
-  const models = Array.from({ length: 4 }, () => new LogModel());
+  const models = Array.from({ length: 8 }, () => new LogModel());
   const members = await openMembers(data, models);
   for (const [nowMs, freeBytes, isShared] of [
     [0, 1 << 19, false],

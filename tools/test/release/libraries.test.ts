@@ -81,5 +81,7 @@ test("vendor replaces old tarballs, keeps other files, and rejects an unknown li
   await sh(project, "mkdir vendor; touch vendor/dt-fiber-0.0.1.tgz vendor/dt-mine-1.0.0.tgz");
   await expect(sh(project, `${VENDOR} . queue`)).rejects.toThrow("libraries: cluster");
   await sh(project, `${VENDOR} . @dt/codec`);
-  expect(await sh(project, "ls vendor")).toMatch(/^dt-codec-.*\ndt-fiber-(?!0\.0).*\ndt-mine-.*\n$/u);
+  expect(await sh(project, "ls vendor")).toMatch(
+    /^dt-codec-.*\ndt-fiber-(?!0\.0).*\ndt-mine-.*\n$/u,
+  );
 });

@@ -7,7 +7,7 @@ interface CachedFile {
   readonly path: string;
   readonly file: Promise<StoredFile>;
   users: number;
-  readonly closed: PromiseWithResolvers<void>;
+  readonly closed: { readonly promise: Promise<void>; readonly resolve: () => void };
   /** Evicted from the cache. Its last user closes it. */
   isDropped: boolean;
 }
