@@ -1,7 +1,10 @@
 {{/* `helm upgrade --reuse-values` from 0.3.0 does not apply the defaults of the values that were added since. */}}
 {{- define "dt.defaults" -}}
-{{- if not (hasKey .Values "service") }}
-{{- $_ := merge .Values (include "dt.addedValues" . | fromYaml) }}
+{{- if not (and .Values.service .Values.etcd .Values.kafka .Values.serviceAccount .Values.serviceMonitor .Values.backup) }}
+{{- /* Unlike merge, this keeps a value that is false. */}}
+{{- range $name, $value := mergeOverwrite (include "dt.addedValues" . | fromYaml) .Values }}
+{{- $_ := set $.Values $name $value }}
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -11,9 +14,9 @@ podLabels: {}
 service: { type: ClusterIP, annotations: {} }
 etcd: { port: 2379 }
 kafka: { port: 9092 }
-serviceAccount: { create: false }
+serviceAccount: { create: false, annotations: {} }
 serviceMonitor: { labels: {}, interval: 30s }
-backup: { schedule: "0 3 * * *", keepDays: 14 }
+backup: { schedule: "0 3 * * *", keepDays: 14, resources: { requests: { cpu: 100m, memory: 256Mi } } }
 storage: { whenScaled: Retain }
 podSecurityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: { type: RuntimeDefault } }
 securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual, promisify } from "node:util";
@@ -7,7 +7,7 @@ import { makeScramSecret } from "@dt/rpc";
 import { needsPrograms } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
-import { parse, parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments, parseDocument } from "yaml";
 import { selfSignedCertificate } from "../certificate.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startKubeApi } from "./kube-apiserver.ts";
@@ -123,18 +123,28 @@ test.for([
   },
 );
 
-test(
-  "the chart renders the same with only the values that 0.3.0 had",
+test.for([
+  "replicas=3",
+  "service.type=NodePort",
+  "etcd.enabled=true",
+  "serviceAccount.create=true",
+  "backup.enabled=true,backup.claimName=files",
+  "securityContext.readOnlyRootFilesystem=false",
+])(
+  "the chart renders the same with the values of 0.3.0 and %s",
   needsPrograms("helm"),
-  async () => {
+  async (more) => {
     const added =
-      "commonLabels podLabels selectorLabels service etcd kafka serviceAccount serviceMonitor backup storage.whenScaled podSecurityContext securityContext env";
-    const without = `--set=${added
-      .split(" ")
-      .map((name) => `${name}=null`)
-      .join()}`;
-    expect(await helm("template", "dt", CHART, SECURE, without)).toEqual(
-      await helm("template", "dt", CHART, SECURE),
+      "commonLabels podLabels selectorLabels service etcd kafka serviceAccount serviceMonitor backup podSecurityContext securityContext env";
+    // `--reuse-values` replaces the chart's defaults with those of the installed version.
+    const reused = scratchDirectory();
+    cpSync(CHART, reused, { recursive: true });
+    const values = parseDocument(readFileSync(join(CHART, "values.yaml"), "utf8"));
+    added.split(" ").forEach((name) => values.delete(name));
+    values.deleteIn(["storage", "whenScaled"]);
+    writeFileSync(join(reused, "values.yaml"), String(values));
+    expect(await helm("template", "dt", reused, SECURE, `--set=${more}`)).toEqual(
+      await helm("template", "dt", CHART, SECURE, `--set=${more}`),
     );
   },
 );
