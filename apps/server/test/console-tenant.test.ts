@@ -705,7 +705,7 @@ test("a stopped rollout restores the previous release, and its release is not of
   using settings = await follow("shop/stop", "eu");
   using _odd = await follow("shop/stop", MARKUP);
   await expect.poll(() => releases.instances(), SOON).toHaveLength(2);
-  const rolling = { waves: [50], healthyMs: 3_600_000 };
+  const rolling = { waves: [50, 100], healthyMs: 3_600_500, timeoutMs: 900_000, maxFailures: 1 };
   await publish("shop/stop", { a: "2" }, { rolling });
   await open("/config/shop/stop");
   await shows(".waves li", ["50 % Wave 1: running", "100 % Wave 2: pending"]);
@@ -724,6 +724,10 @@ test("a stopped rollout restores the previous release, and its release is not of
   );
   await publish("shop/stop", { a: "3" });
   await shows(".time-line :is(.tag, button)", ["live", "stopped", "Try 2 again", "Roll back to 1"]);
+  await button("Try 2 again").click();
+  await button("Release").click();
+  await shows(".waves li", ["50 % Wave 1: running", "100 % Wave 2: pending"]);
+  expect((await releases.state()).current?.rollout).toMatchObject({ release: 2, ...rolling });
 });
 
 test("a reader of one namespace sees no actions", async () => {

@@ -301,6 +301,8 @@ export type JobState = UnfinishedState | "dead" | FinishedState;
 
 /** A work queue with one page of its jobs. */
 export interface JobsPage {
+  /** The topic has no queue of this name. */
+  readonly isUnknown: boolean;
   readonly isPaused: boolean;
   readonly counts: Readonly<Record<UnfinishedState, number>>;
   /** `dead` is null if it is unknown. The others are missing unless the queue keeps finished jobs. */
@@ -457,6 +459,8 @@ export interface Change {
         readonly wave: number;
         readonly instances: number;
         readonly healthyMs: number;
+        readonly timeoutMs: number;
+        readonly maxFailures: number;
         readonly problems: readonly string[];
       }
     | undefined;

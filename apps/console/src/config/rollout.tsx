@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { Hits, Preview } from "../api/responses.ts";
+import type { Change, Hits, Preview } from "../api/responses.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
 import { useResponse } from "../hooks/use-response.ts";
 import { useTask } from "../hooks/use-task.ts";
@@ -21,6 +21,8 @@ import { TargetField } from "./target-field.tsx";
 interface RolloutProps extends PartProps {
   /** Default: the draft. */
   readonly release?: number;
+  /** An earlier rollout of the release, whose waves and limits the form repeats. */
+  readonly repeats?: Change["rollout"];
   /** Label of the submit button. */
   readonly label: string;
   /** Further buttons. */
@@ -34,6 +36,7 @@ export function Rollout({
   reveal,
   run,
   release,
+  repeats,
   label,
   children,
   onDone,
@@ -42,12 +45,13 @@ export function Rollout({
   const [isForAll, setForAll] = useState(true);
   const [text, setText] = useState("");
   const [replace, setReplace] = useState(false);
-  const [isRolling, setRolling] = useState(false);
+  const [isRolling, setRolling] = useState(repeats !== undefined);
+  const { waves, healthyMs = 30_000, timeoutMs, maxFailures } = repeats ?? {};
   const task = useTask();
   const mayRoll =
     mayPublish &&
     isForAll &&
-    instances.length > 0 &&
+    (instances.length > 0 || repeats !== undefined) &&
     (current?.release ?? 0) !== 0 &&
     release !== current?.release;
   const isTyping = useDebounced(text) !== text;
@@ -77,7 +81,8 @@ export function Rollout({
     event.preventDefault();
     const comment = textField(event.currentTarget as HTMLFormElement, "comment");
     const seconds = Number(textField(event.currentTarget as HTMLFormElement, "healthy"));
-    const rolling = mayRoll && isRolling ? { healthyMs: seconds * 1000 } : undefined;
+    const plan = { waves, healthyMs: Math.round(seconds * 1000), timeoutMs, maxFailures };
+    const rolling = mayRoll && isRolling ? plan : undefined;
     const action = release === undefined ? "publish" : "assign";
     task.run(async () => {
       if (proposal !== null && (await run({ action, comment, ...proposal, rolling }))) {
@@ -124,7 +129,14 @@ export function Rollout({
         {isRolling && mayRoll ? (
           <label>
             Healthy seconds per wave{" "}
-            <input type="number" name="healthy" min="0" defaultValue="30" required />
+            <input
+              type="number"
+              name="healthy"
+              min="0"
+              step="any"
+              defaultValue={healthyMs / 1000}
+              required
+            />
           </label>
         ) : null}
       </fieldset>

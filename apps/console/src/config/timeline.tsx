@@ -34,6 +34,7 @@ export function Timeline(props: PartProps) {
     assigned.every(({ problem, release, due }) => problem !== null && release !== due);
   const liveStyle = isRejected ? "bad" : "live";
   const rolling = current?.rollout?.state === "running" ? current.rollout.release : null;
+  const earlier = history.find(({ rollout }) => rollout?.release === chosen)?.rollout;
   if (history.length === 0) {
     return null;
   }
@@ -47,11 +48,12 @@ export function Timeline(props: PartProps) {
           const isLive = kind === "publish" && newest === current?.release;
           const mayAssign = mayPublish && kind === "publish" && !isEverywhere(current, newest);
           const isRollback = setback === undefined && isBack(current, newest);
+          const forward =
+            setback === undefined ? `Roll out release ${newest}` : `Try ${newest} again`;
+          const action = isRollback ? `Roll back to ${newest}` : forward;
+          const style = isLive ? liveStyle : "";
           return (
-            <li
-              key={change.change}
-              class={setback === undefined ? (isLive ? liveStyle : "") : "bad"}
-            >
+            <li key={change.change} class={setback === undefined ? style : "bad"}>
               <div class="step">
                 <div>
                   <strong>{describe(change)}</strong>{" "}
@@ -74,13 +76,7 @@ export function Timeline(props: PartProps) {
                     onClick={() => setChosen(newest)}
                   >
                     {isRollback ? <Undo2 /> : null}
-                    {newest === rolling
-                      ? "Skip remaining waves"
-                      : isRollback
-                        ? `Roll back to ${newest}`
-                        : setback === undefined
-                          ? `Roll out release ${newest}`
-                          : `Try ${newest} again`}
+                    {newest === rolling ? "Skip remaining waves" : action}
                   </button>
                 ) : null}
               </div>
@@ -95,6 +91,7 @@ export function Timeline(props: PartProps) {
                   <Rollout
                     {...props}
                     release={chosen}
+                    repeats={setback === undefined || chosen === rolling ? undefined : earlier}
                     label={isRollback ? "Roll back" : "Release"}
                     onDone={close}
                   >

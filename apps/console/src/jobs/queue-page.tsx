@@ -130,6 +130,13 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
     setFilter(next);
     setCursors([]);
   };
+  if (page?.isUnknown === true) {
+    return (
+      <Empty icon={Inbox} title={`There is no queue ${queue} on ${topic}.`}>
+        The first worker of a queue creates it. <a href="#/jobs">Show all queues</a>
+      </Empty>
+    );
+  }
   return (
     <>
       <p class="path">

@@ -77,7 +77,9 @@ test(
   async () => {
     const cluster = await scratchCluster({ nodeCount: 1, http: true });
     const { mq, queue } = await fill(cluster.endpoints);
-    const page = await open(consoleAddress(cluster, "/jobs"));
+    const page = await open(consoleAddress(cluster, "/jobs/mail/mialer"));
+    await page.getByText("There is no queue mialer on mail.").waitFor();
+    await page.getByRole("link", { name: "Show all queues" }).click();
     await page.getByRole("row", { name: /^leap-day on mail/u }).waitFor();
     await page.getByRole("link", { name: "mail/er" }).click();
     await page

@@ -4,7 +4,11 @@ import { RELEASE_FORMATS } from "../../config/release-formats.ts";
 const text = z.string();
 const seen = z.string();
 const comment = z.string().default("");
-const rolling = z.strictObject({ healthyMs: z.int().min(0).optional() }).optional();
+const count = z.int().min(0).optional();
+const waves = z.array(z.number()).optional();
+const rolling = z
+  .strictObject({ waves, healthyMs: count, timeoutMs: count, maxFailures: count })
+  .optional();
 /** The instances that a canary rule selects. */
 export const CANARY_TARGET = z.strictObject({
   labels: z.record(text, text).optional(),

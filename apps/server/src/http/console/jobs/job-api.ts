@@ -92,7 +92,10 @@ async function showQueue(access: JobAccess, topic: string, given: Parameters): P
     );
   const page = await list();
   const next = (skip ?? 0) + SHOWN_JOBS;
+  // Listing the queues visits every open job.
+  const isUsed = isPaused || deadLetterTopic !== null || running + retrying > 0;
   return {
+    isUnknown: !isUsed && !(await mq.queues(topic)).some((each) => each.queue === name),
     isPaused,
     counts: { waiting, delayed, running, retrying },
     endedCounts: {
