@@ -122,7 +122,7 @@ export function groupSources(
     }
     const assigned =
       assign?.(file, documents, reading) ??
-      documents.map((tree) => ({ application: "", profile: "", fileProfile: "", tree }));
+      documents.map((tree) => ({ file, application: "", profile: "", fileProfile: "", tree }));
     all.push(...assigned);
     for (const [group, members] of Map.groupBy(assigned, sourceOf)) {
       const tree =

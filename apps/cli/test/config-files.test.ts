@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { connect, Releases } from "@dt/kv";
 import { startCluster } from "@dt/server";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, describe, expect, it } from "vitest";
@@ -14,14 +15,18 @@ function config(line: string, stdin = ""): Promise<Finished> {
   return dt(["config", ...line.split(" ")], { cwd, env, stdin });
 }
 
-/** Publishes a directory with these files. */
-function publish(line: string, files: Record<string, string>): Promise<Finished> {
-  const [namespace = ""] = line.split(" ");
+function write(directory: string, files: Record<string, string>): void {
   for (const [name, text] of Object.entries(files)) {
-    const path = join(cwd, namespace, name);
+    const path = join(cwd, directory, name);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);
   }
+}
+
+/** Publishes a directory with these files. */
+function publish(line: string, files: Record<string, string>): Promise<Finished> {
+  const [namespace = ""] = line.split(" ");
+  write(namespace, files);
   return config(`publish ${line} --from ${namespace}`);
 }
 
@@ -119,6 +124,73 @@ pool: 5
     });
   });
 
+  it("serves the spelling that was edited last", async () => {
+    await publish("edited", { "a.properties": "db.pool=a\nl[0]=x\nl[1]=y" });
+    for (const [edit, pool] of [
+      ["db/pool=b l/@0=z", "b"],
+      ["db.pool=a", "a"],
+      ["db.pool=c db/pool=d", "d"],
+      ["other=1", "d"],
+      ["--delete db", "c"],
+    ]) {
+      await config(`draft edited ${edit}`);
+      await config("publish edited");
+      expect(await spring("edited/default")).toMatchObject({
+        "db.pool": pool,
+        "l[0]": "z",
+        "l[1]": "y",
+      });
+    }
+  });
+
+  it("names the keys in which YAML overrides a properties file of the same name", async () => {
+    const { stderr } = await publish("twins", {
+      "a.properties": "port=1",
+      "application.properties": "db.pool=1\nname=a",
+      "application.yml": "db: {pool: 2}\nport: 2",
+    });
+    expect(stderr).toContain("Spring does the opposite: db.pool (twins/application.yml)\n");
+  });
+
+  it("serves an imported file for every application and profile that its name can mean", async () => {
+    write("names", {
+      "orders-dev.yml": "db: dev",
+      "orders-prod.yml": "db: prod\nold: 1\n---\nspring.profiles: eu\ndb: eu",
+      "orders-prod-us.yml": "db: us",
+      "user.yml": "user: 1",
+      "user-api.yml": "db: api\nport: 1\n---\nspring.profiles: eu\nport: 2",
+      "user-api-test.yml": "db: test",
+      "user-jobs-test.yml": "db: jobs",
+    });
+    expect((await config("import names --prefix names")).stderr).toMatch(
+      /orders-prod, .*user\/api, .*--application/u,
+    );
+    await config("draft names/orders-dev edited=1");
+    await config("publish names/orders-dev");
+    await config("publish names/orders-admin --from -", "unrelated: 1");
+    for (const [path, expected] of Object.entries({
+      "orders/default": {},
+      "orders/dev,admin": { db: "dev", edited: 1 },
+      "orders/prod,dev": { db: "dev", edited: 1, old: 1 },
+      "orders/prod,us": { db: "prod", old: 1 },
+      "orders/prod,eu": { db: "eu", old: 1 },
+      "orders/prod-us": { db: "us" },
+      "user/history": { user: 1 },
+      "user-api/history": { db: "api", port: 1 },
+      "user-api/test,eu": { db: "test", port: 2, "spring.config.activate.on-profile": "(eu)" },
+      "user-jobs/default": {},
+      "user-history,user/default": { user: 1 },
+    })) {
+      expect([path, await spring(`${path}/names`)]).toEqual([path, expected]);
+    }
+    write("names", { "orders-prod.yml": "db: new" });
+    const { stderr } = await config(
+      "import names --prefix names --application orders --application user",
+    );
+    expect(stderr).not.toContain("ambiguous");
+    expect(await spring("orders/prod/names")).toEqual({ db: "new" });
+  });
+
   it("prints the application's result last", async () => {
     await publish("last", { "application.yml": "a: 1", "application-prod.yml": "b: 1" });
     expect((await publish("last", { "application.yml": "a: 2" })).stdout).toMatch(
@@ -197,7 +269,8 @@ pool: 5
   });
 
   it("merges other files, and everything with --no-profiles", async () => {
-    await publish("plain", { "plain.yml": "a: 1", "plain-db.yml": "b: 2" });
+    const { stderr } = await publish("plain", { "plain.yml": "a: 1", "plain-db.yml": "b: 2" });
+    expect(stderr).toMatch(/--profiles .* all instances get the values of db/u);
     expect(await spring("plain/default")).toEqual({ a: 1, b: 2 });
     await publish("merged --no-profiles", {
       "application.yml": "a: 1",
@@ -244,8 +317,55 @@ describe("a namespace whose release merges its profiles", () => {
     expect(await json("old-documents")).toMatchObject({ a: 2, b: 3 });
   });
 
+  /** Publishes the merged files without a record of how they were read, as 0.4.0 did. */
+  async function publishUnrecorded(namespace: string): Promise<void> {
+    await publish(`${namespace} --no-profiles`, FILES);
+    await using kv = await connect(cluster.endpoints, { timeoutMs: 60_000 });
+    const releases = new Releases(kv, namespace);
+    const seen = await releases.state();
+    await releases.replace(seen, seen.values, { author: "test" });
+  }
+
+  it("stays merged through an edit and a promotion, but does not take in a new profile", async () => {
+    await publish("kept --no-profiles", FILES);
+    await config("draft kept a=2");
+    await config("publish kept");
+    await config("promote kept copy");
+    await publish("copy", { ...FILES, "application-db.yml": "new: 1" });
+    expect(await json("copy")).toEqual({ a: 1, new: 1 });
+    expect((await publish("copy", { "application-prod.yml": "b: 1" })).code).toBe(2);
+  });
+
+  it("is not confused with one whose keys move into its first profile files", async () => {
+    await publish("first", { "application.yml": "a: 1\ndb: prod" });
+    await publish("first", {
+      "application.yml": "a: 1",
+      "application-dev.yml": "db: dev",
+      "application-prod.yml": "db: prod",
+    });
+    expect(await spring("first/dev")).toEqual({ a: 1, db: "dev" });
+  });
+
+  it("warns a script and asks a terminal if the release has no record", async () => {
+    await publishUnrecorded("asked");
+    const { stderr } = await publish("asked", { "application.yml": "a: 2" });
+    expect(stderr).toMatch(/--profiles .* all instances get the values of db/u);
+    expect(await json("asked")).toEqual({ a: 2, host: "h", pool: 1 });
+    const reply = (stdin: string): Promise<Finished> =>
+      dt("config publish asked --from asked --dry-run".split(" "), {
+        cwd,
+        env,
+        stdin,
+        isTerminal: true,
+        canAsk: true,
+      });
+    expect((await reply("y\n")).stdout).toContain("asked/db:");
+    expect((await reply("n\n")).stdout).toMatch(/^nothing to publish/u);
+    expect((await reply("\n")).code).toBe(2);
+  });
+
   it("asks for a flag if a split would remove keys", async () => {
-    await publish("unclear --no-profiles", FILES);
+    await publishUnrecorded("unclear");
     const { code, stderr } = await publish("unclear", { "application-db.yml": "host: h\nnew: 1" });
     expect([code, await json("unclear")]).toEqual([2, { a: 1, host: "h", pool: 1 }]);
     expect(stderr).toMatch(/--profiles .* --no-profiles/u);

@@ -162,3 +162,17 @@ it("publishes no profile if the rolling release of its application is rejected",
   );
   expect([code, await assignmentOf(new Releases(kv, "half/prod"))]).toEqual([1, ""]);
 });
+
+it("needs no instances in a profile whose release changes only the order of documents", async () => {
+  await prepare("ordered/prod", "done");
+  const text = (dev: string, prod: string): string =>
+    `spring.profiles: dev\n${dev}\n---\nspring.profiles: prod\n${prod}`;
+  await config("publish ordered --from -", text("pool: 2", "n: 3"));
+  const line = "publish ordered --from - --healthy-for 1h --detach";
+  expect((await config(line, text("pool: 3", "pool: 50"))).stderr).toContain(
+    "ordered/dev has none",
+  );
+  expect((await config(line, text("pool: 2", "pool: 50"))).code).toBe(0);
+  expect(await assignmentOf(new Releases(kv, "ordered/dev"))).toBe("2");
+  expect(await assignmentOf(new Releases(kv, "ordered/prod"))).toBe("3 4*");
+});

@@ -88,3 +88,20 @@ it("reads a namespace although the related ones are not namespaces", async () =>
   await dt(["kv", "put", "config/odd/application", "text"], { cwd, env });
   expect((await config("draft odd/web port=1")).stdout).toBe("+ port: 1\n");
 });
+
+it("masks an inherited secret after promotions, and withholds it from a script only once it is marked", async () => {
+  await config("secret lab queue");
+  await config("draft lab/web queue/name=hunter9");
+  await config("publish lab/web");
+  await config("promote lab/web qa/web");
+  await config("promote qa/web live/web");
+  await config("secret live/web other");
+  expect((await config("get live/web")).stdout).toBe("queue/name: ******\n");
+  expect((await config("export live/web --format env")).stdout).toBe("QUEUE_NAME=hunter9\n");
+  await config("secret qa/web queue");
+  expect((await config("export qa/web")).code).toBe(2);
+  await config("draft qa/web port=1");
+  await config("publish qa/web");
+  await config("promote qa/web live/web");
+  expect((await config("export live/web")).code).toBe(2);
+});

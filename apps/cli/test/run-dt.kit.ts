@@ -20,6 +20,8 @@ export interface RunOptions {
   readonly isTyped?: boolean;
   /** Whether stdout and stderr are terminals. Applies only to commands that run in this process. */
   readonly isTerminal?: boolean;
+  /** Whether stdin is a terminal too, so that the command can prompt. */
+  readonly canAsk?: boolean;
 }
 
 /** Runs a command in this process, with separate standard streams. */
@@ -31,7 +33,9 @@ export async function dt(argv: readonly string[], options: RunOptions = {}): Pro
   const code = await main(argv, {
     env: options.env ?? {},
     cwd: options.cwd ?? "/nowhere",
-    stdin: Readable.from([Buffer.from(options.stdin ?? "")]),
+    stdin: Object.assign(Readable.from([Buffer.from(options.stdin ?? "")]), {
+      isTTY: options.canAsk ?? false,
+    }),
     stdout,
     stderr,
   });

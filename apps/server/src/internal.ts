@@ -31,12 +31,7 @@ export {
   formatOfFile,
   isSettingsFile,
 } from "./documents/source-format.ts";
-export {
-  propertyOf,
-  sourceOf,
-  SpringOrder,
-  type SpringDocument,
-} from "./documents/spring-order.ts";
+export { sourceOf, SpringOrder, type SpringDocument } from "./documents/spring-order.ts";
 export { type Grouping, byApplication, byProfile, stemOf } from "./documents/spring-profiles.ts";
 export { type Tree, type TreeProblem, countLeaves } from "./documents/tree.ts";
 export { TREE_FORMATS, type TreeFormat, writeTree } from "./documents/write-tree.ts";

@@ -3,7 +3,7 @@ import { Agent } from "node:https";
 import { join } from "node:path";
 import { ClusterAcl } from "@dt/cluster";
 import { KvClient, Releases, type CanaryTarget } from "@dt/kv";
-import { ReleaseKeys } from "@dt/kv/internal";
+import { commitChanges, ReleaseKeys } from "@dt/kv/internal";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { until } from "@dt/test-kit";
@@ -237,6 +237,19 @@ it("enforces logins and permissions, also during a poll", async () => {
   await acl.revoke("app", "config/private");
   await publish("private", { n: "2" });
   expect((await poll).status).toBe(403);
+});
+
+it("serves another namespace's file only to its readers, and not to a published application", async () => {
+  const releases = new Releases(kv, "till-prod");
+  const values = new Map([["a", Buffer.from("imported")]]);
+  const origin = { files: ["till-prod"] };
+  await commitChanges(kv, [
+    await releases.prepare(await releases.state(), values, { author: "test" }, origin),
+  ]);
+  expect((await get("spring/till/prod")).body).toContain("imported");
+  expect((await get("spring/till/prod", { user: "ann" })).status).toBe(403);
+  await publish("till", { b: "own" });
+  expect((await get("spring/till/prod")).body).not.toContain("imported");
 });
 
 it("serves a namespace to a caller that may not read its profiles", async () => {

@@ -337,6 +337,14 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     releases: ["cddabb38"],
+    file: "apps/cli/test/config-files.test.ts",
+    tests: ["asks for a flag if a split would remove keys"],
+    kind: "corrected",
+    reason:
+      "a new key in a profile failed the publish, although --no-profiles had merged that profile",
+  },
+  {
+    releases: ["cddabb38"],
     file: "packages/mq/test/job-features.test.ts",
     tests: ["set a time to run at"],
     kind: "corrected",

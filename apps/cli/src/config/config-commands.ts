@@ -160,9 +160,9 @@ export function registerConfigCommands(program: Command, context: CliContext): v
         "With Spring profiles, all namespaces are checked first, and then published in one transaction, or in several if they exceed its limits. Each has " +
           "its own releases, schema and rollback. A profile that is no longer in the files keeps its release " +
           "until you run `dt config delete`, and a warning names it.",
-        "A namespace whose current release merges its profiles stays merged until you pass `--profiles`. If it is " +
-          "unclear whether a split would remove keys by mistake, the command fails and asks for one of `--profiles` and " +
-          "`--no-profiles`.",
+        "A release records the profiles that it merges, and they stay merged until you pass `--profiles`. For a release without " +
+          "that record, or a further profile, a terminal asks. A script gets the layout that the current keys suggest, with a warning. " +
+          "It fails if a split could remove keys by mistake.",
         "`publish`, `promote` and the console check that a release can be read in every format that could read its " +
           "predecessor. They reject two keys that get the same name, such as `db.pool` and `db/pool`, if a running " +
           "instance reads that format. Otherwise they warn. `--format-check collisions` always rejects such keys, " +
@@ -204,7 +204,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
       "after",
       notes(
         "A file NAME-PROFILE belongs to the application NAME if NAME has a file of its own, or if another file or document has that " +
-          "profile. Otherwise the whole name is an application. Unchanged files create no release. The command prints the changed values, " +
+          "profile. Otherwise the whole name is an application. A warning lists the ambiguous names. Unchanged files create no release. The command prints the changed values, " +
           "so mark secrets with dt config secret before the first import or dry run.",
         "A namespace whose files were removed keeps its release until you run `dt config delete`. A warning names " +
           "a removed profile, but not a removed application. A namespace whose files have no settings left gets an " +

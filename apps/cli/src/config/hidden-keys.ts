@@ -1,5 +1,5 @@
 import type { ReleaseState } from "@dt/kv";
-import { isSecret, secretsOf } from "@dt/kv/internal";
+import { isSecret, ownSecrets, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { warn, type Terminal } from "../terminal.ts";
 import { listNames } from "./publish/preview-text.ts";
@@ -23,7 +23,7 @@ export function hiddenKeys(
   if (!isForProgram || stdout.isTTY === true) {
     return new Set(found);
   }
-  const marked = states.flatMap(({ policy }) => policy.secrets);
+  const marked = states.flatMap(({ policy }) => ownSecrets(policy));
   const hidden = new Set(found.filter((key) => marked.some((each) => isWithin(key, each))));
   const others = found.filter((key) => !hidden.has(key));
   if (others.length > 0) {

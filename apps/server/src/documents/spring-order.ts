@@ -1,12 +1,13 @@
 // Spring ranks documents, while `/v1/spring` ranks namespaces. Where the two orders can differ, a value is marked with the namespaces
 // that override it.
 import type { StoredValues } from "@dt/kv";
-import { indexOf, nameOf, overridersOf, SHARED, withOverriders } from "@dt/kv/internal";
+import { overridersOf, propertyOf, SHARED, withOverriders } from "@dt/kv/internal";
 import { flattenTree } from "./flatten-tree.ts";
 import type { Tree } from "./tree.ts";
 
 /** One document of a file, and the namespace that it is published in. */
 export interface SpringDocument {
+  readonly file: string;
   readonly application: string;
   /** A profile, an expression, or "" for all profiles. */
   readonly profile: string;
@@ -17,18 +18,6 @@ export interface SpringDocument {
 
 /** The condition of a document. Each source with an expression keeps its own. */
 export const ON_PROFILE = "spring.config.activate.on-profile";
-
-/** Returns the property of a stored key, such as `db.hosts[0]`. */
-export function propertyOf(key: string): string {
-  return propertyName(key.split("/").map((segment) => indexOf(segment) ?? nameOf(segment)));
-}
-
-/** A number in `path` is a list index. */
-export function propertyName(path: readonly (string | number)[]): string {
-  return path
-    .map((name) => (typeof name === "number" ? `[${name}]` : name))
-    .reduce((head, name) => (name.startsWith("[") ? head + name : `${head}.${name}`));
-}
 
 /** Returns the outermost list that contains a property, or else the property. A later document replaces a list whole. */
 export function unitOf(property: string): string {
@@ -63,6 +52,8 @@ export function withLastSpellings(values: StoredValues): StoredValues {
 
 /** The documents of some applications in the order in which Spring applies them. */
 export class SpringOrder {
+  /** The properties for which a YAML file overrides the `.properties` file of the same name. Spring does the opposite. */
+  readonly reversed: Set<string> = new Set();
   /** For each unit, the last document of each source that defines it, in Spring's order, with the last key of each property. */
   readonly #last = new Map<
     string,
@@ -75,11 +66,15 @@ export class SpringOrder {
       (fileProfile === "" ? 0 : 2) + (application === SHARED ? 0 : 1);
     for (const document of documents.toSorted((a, b) => rank(a) - rank(b))) {
       const source = sourceOf(document);
+      const twin = document.file.replace(/\.ya?ml$/iu, ".properties");
       for (const { key } of flattenTree(document.tree, "", [])) {
         const property = propertyOf(key);
         const sources = this.#last.get(unitOf(property)) ?? new Map();
         this.#last.set(unitOf(property), sources);
         if (sources.get(source)?.document !== document) {
+          if (twin !== document.file && sources.get(source)?.document.file === twin) {
+            this.reversed.add(`${unitOf(property)} (${document.file})`);
+          }
           sources.delete(source);
           sources.set(source, { document, keys: new Map() });
         }

@@ -35,7 +35,7 @@ export function byProfile(path: string, namespace: string, isSpring: boolean): G
       const name = stem === own ? undefined : names.find((each) => stem.startsWith(`${each}-`));
       const ofFile = name === undefined ? "" : stem.slice(name.length + 1);
       // The files of a profile may be published in that profile's namespace.
-      return toDocuments(own, ofFile, documents, reading).map((each) =>
+      return toDocuments(file, own, ofFile, documents, reading).map((each) =>
         each.profile === own && namespace !== own ? { ...each, profile: "" } : each,
       );
     };
@@ -45,6 +45,12 @@ export function byProfile(path: string, namespace: string, isSpring: boolean): G
 /** Returns the name of a Spring file without its extension, and "" for any other file. */
 export function stemOf(file: string): string {
   return SPRING_FILE.exec(basename(file))?.[1] ?? "";
+}
+
+/** Returns each application and profile for which Spring's server reads a file. The last has the profile "". */
+export function splitsOf(stem: string): [application: string, profile: string][] {
+  const ends = [...stem.matchAll(/(?<=.)-(?=.)|$/gsu)];
+  return ends.map(({ index }) => [stem.slice(0, index), stem.slice(index + 1)]);
 }
 
 /**
@@ -58,23 +64,22 @@ export function byApplication(
   return (files) => {
     const stems = new Set([SHARED, ...files.map(stemOf)]);
     return (file, documents, reading) => {
-      const stem = stemOf(file);
-      const names = [...stem.matchAll(/(?<=.)-(?=.)/gsu)].map(({ index }) => stem.slice(0, index));
-      const profileAfter = (name: string): string => stem.slice(name.length + 1);
-      const application =
-        [...names, stem].findLast((name) => applications.includes(name)) ??
-        names.find((name) => stems.has(name)) ??
-        names.find((name) => profiles.has(profileAfter(name))) ??
-        stem;
+      const splits = splitsOf(stemOf(file));
+      const [application = stemOf(file), profile = ""] =
+        splits.findLast(([name]) => applications.includes(name)) ??
+        splits.find(([name, rest]) => rest !== "" && stems.has(name)) ??
+        splits.find(([, rest]) => profiles.has(rest)) ??
+        [];
       // A file without settings empties its namespace.
       const trees = documents.length === 0 ? [new Map()] : documents;
-      return toDocuments(application, profileAfter(application), trees, reading);
+      return toDocuments(file, application, profile, trees, reading);
     };
   };
 }
 
 /** Returns one copy of each document for each of its profiles. */
 function toDocuments(
+  file: string,
   application: string,
   fileProfile: string,
   documents: readonly Tree[],
@@ -87,6 +92,7 @@ function toDocuments(
       // Spring Boot also requests the default profile, and must then be able to drop this source.
       const isExpression = PROFILE_OPERATOR.test(profile) && isTreeMap(tree);
       return {
+        file,
         application,
         profile,
         fileProfile,

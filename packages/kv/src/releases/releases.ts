@@ -52,8 +52,8 @@ import {
   type RollingAssignment,
   type RollingOptions,
 } from "./rollouts/rollout.ts";
-import { secretsOf } from "./values/secrets.ts";
-import type { StoredValues } from "./values/stored-values.ts";
+import { ownSecrets, secretsOf } from "./values/secrets.ts";
+import { isReordered, type StoredValues } from "./values/stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
 const KEPT_RELEASES = 100;
@@ -74,6 +74,9 @@ export interface PendingRelease extends PendingChange {
   readonly release: Release;
   readonly change: ReleaseChange;
 }
+
+/** What `dt config` records about the source of a release's values and secret keys. */
+export type Origin = Pick<Release, "mergedProfiles" | "files"> & Pick<Policy, "inherited">;
 
 type ValuesOf = (release: number) => Promise<StoredValues>;
 
@@ -159,9 +162,10 @@ export class Releases {
       const assigned = seen.current ?? UNASSIGNED;
       rejectViolations(await this.#violations(schema, UNASSIGNED, assigned, this.#reader(seen)));
     }
-    await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, schema)]);
+    const own = ownSecrets({ ...seen.policy, ...change, secrets });
+    await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, own, schema)]);
     if (secrets.some((key) => !seen.policy.secrets.includes(key))) {
-      await markInProfiles(this.#kv, this.#keys, secrets.map(checkedKey));
+      await markInProfiles(this.#kv, this.#keys, own.map(checkedKey));
     }
   }
 
@@ -257,7 +261,7 @@ export class Releases {
     const base = seen.base?.release ?? 0;
     // A cancelled canary release can be older than the stable one.
     const isBack = release < base || (release > base && release === seen.current?.release);
-    const next = await this.#inWaves(seen, { release, rules }, note.rolling);
+    const next = await this.#inWaves(seen, { release, rules }, note.rolling, valuesOf);
     const kind = next.rules.length > 0 ? "gray" : isBack ? "rollback" : "promote";
     const { newest = 0 } = seen.current ?? {};
     const change = this.#next(seen, { kind, ...next, newest }, note);
@@ -303,6 +307,7 @@ export class Releases {
     { current }: ReleaseState,
     goal: Assignment,
     rolling: RollingOptions | undefined,
+    valuesOf: ValuesOf,
   ): Promise<RollingAssignment> {
     if (rolling === undefined) {
       const { rollout: kept, ...next } = besideRollout(current, goal);
@@ -324,6 +329,11 @@ export class Releases {
     }
     const running = followersOf(await this.instances());
     if (running.length === 0) {
+      // A change in one Spring profile can reorder the documents of another, which may not run in this cluster.
+      const [before, after] = [await valuesOf(current.release), await valuesOf(goal.release)];
+      if (current.rules.length === 0 && isReordered(before, after)) {
+        return goal;
+      }
       rejectViolations([
         `a rolling release needs instances that report their health, and ${this.namespace} has none`,
         `an instance reports only if it has write permission on ${this.#keys.instances}`,
@@ -340,20 +350,23 @@ export class Releases {
     seen: ReleaseState,
     given: StoredValues | undefined,
     note: PublishNote,
+    origin: Origin = {},
   ): Promise<PendingRelease> {
     const values = given ?? seen.values;
     const preconditions: Precondition[] =
       given === undefined ? ["current", "draft", "policy"] : ["current", "policy"];
     const number = nextRelease(seen);
     const assignment = assignNext(seen, note.only);
-    const first = await this.#inWaves(seen, assignment, note.rolling);
+    const valuesOf = this.#reader(seen, values);
+    const first = await this.#inWaves(seen, assignment, note.rolling, valuesOf);
     const change = this.#next(seen, { kind: "publish", ...first, newest: number }, note);
     const { schema, secrets } = seen.policy;
-    rejectViolations(
-      await this.#violations(schema, seen.current, assignment, this.#reader(seen, values)),
-    );
+    rejectViolations(await this.#violations(schema, seen.current, assignment, valuesOf));
     const { author, comment, timeMs } = change;
-    const release = makeRelease({ release: number, values, author, comment, timeMs });
+    const { mergedProfiles } = given === undefined ? (seen.base ?? { mergedProfiles: [] }) : origin;
+    const { files = seen.base?.files, inherited } = origin;
+    const read = { ...(mergedProfiles && { mergedProfiles }), ...(files && { files }) };
+    const release = makeRelease({ release: number, values, author, comment, timeMs, ...read });
     const writes: TxnOperation[] = [
       { op: "put", key: this.#keys.release(number), value: toReleaseRecord(release) },
       ...this.#writesOf(change),
@@ -361,9 +374,11 @@ export class Releases {
     if (preconditions.includes("draft")) {
       writes.push({ op: "delete", key: this.#keys.draft });
     }
-    const added = note.secrets?.filter((key) => !secrets.includes(key)) ?? [];
-    if (added.length > 0) {
-      writes.push(this.#putPolicy(seen, [...secrets, ...added], schema));
+    const own = ownSecrets(seen.policy);
+    const added = note.secrets?.filter((key) => !own.includes(key)) ?? [];
+    const marked = ownSecrets({ secrets: added, inherited });
+    if (marked.length > 0 || added.some((key) => !secrets.includes(key))) {
+      writes.push(this.#putPolicy(seen, [...secrets, ...added], [...own, ...marked], schema));
     }
     const old = number - KEPT_RELEASES;
     if (old > 0 && old !== change.release && !change.rules.some((rule) => rule.release === old)) {
@@ -408,10 +423,14 @@ export class Releases {
   #putPolicy(
     { policy }: ReleaseState,
     keys: readonly string[],
+    own: readonly string[],
     schema: object | null,
   ): TxnOperation {
     const secrets = [...new Set(keys.map(checkedKey))].toSorted();
-    return { op: "put", key: this.#keys.policy, value: toRecord({ ...policy, secrets, schema }) };
+    const others = secrets.filter((key) => !own.includes(key) && !own.includes(`/${key}`));
+    const inherited = others.length === 0 ? undefined : others;
+    const value = toRecord({ ...policy, secrets, inherited, schema });
+    return { op: "put", key: this.#keys.policy, value };
   }
 
   #next(

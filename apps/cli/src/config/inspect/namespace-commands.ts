@@ -1,4 +1,4 @@
-import { KvError, listNamespaces, Releases, type ReleaseState, type StoredValues } from "@dt/kv";
+import { KvError, listNamespaces, Releases, type Release, type ReleaseState } from "@dt/kv";
 import { maskValues } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { CliError, usageError } from "../../cli-error.ts";
@@ -128,7 +128,7 @@ export async function readRelease(
   releases: Releases,
   { current }: ReleaseState,
   number: number | undefined,
-): Promise<{ readonly release: number; readonly values: StoredValues }> {
+): Promise<Release> {
   if (number !== undefined) {
     return releases.release(number);
   }

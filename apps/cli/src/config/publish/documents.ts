@@ -1,8 +1,17 @@
-import { diffValues, type StoredValues } from "@dt/kv";
-import { byProfile, sourceOf, SpringOrder, toValues, type Grouping } from "@dt/server/internal";
+import { diffValues, type Release, type StoredValues } from "@dt/kv";
+import type { Origin } from "@dt/kv/internal";
+import {
+  byProfile,
+  sourceOf,
+  SpringOrder,
+  stemOf,
+  toValues,
+  type Grouping,
+} from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { CliError, usageError } from "../../cli-error.ts";
 import type { ConnectOptions } from "../../client/connect.ts";
+import { ask, canAsk } from "../../prompt.ts";
 import {
   groupSources,
   printNotes,
@@ -13,16 +22,20 @@ import {
 import { listNames } from "./preview-text.ts";
 import { ifDenied, readReleases } from "../with-releases.ts";
 
+/** The values of one namespace. */
+export type Part = Origin & { readonly values: StoredValues };
+
 /** The values for all profiles, and those of each Spring profile. */
 export interface Documents {
-  readonly values: StoredValues;
-  readonly profiles: ReadonlyMap<string, StoredValues>;
+  readonly common: Part;
+  readonly profiles: ReadonlyMap<string, Part>;
   readonly notes: readonly string[];
 }
 
 export interface DocumentOptions extends SourceOptions, ConnectOptions {
   /** Default: each profile gets a namespace, unless the current release merges the profiles. */
   readonly profiles?: boolean;
+  readonly yes: boolean;
 }
 
 const CHOICE = "pass --profiles to give each profile a namespace, or --no-profiles to merge them";
@@ -35,17 +48,45 @@ export async function readDocuments(
   options: DocumentOptions,
 ): Promise<Documents> {
   const sources = await readSources(context.terminal, path, options);
-  const grouping =
-    options.profiles === false ? null : byProfile(path, namespace, options.profiles === true);
-  let documents = toDocuments(sources, options, grouping);
-  if (options.profiles === undefined && documents.profiles.size > 0) {
-    const current = await unsplitRelease(context, namespace, documents, options);
-    if (current !== null) {
-      documents = keepLayout(namespace, current, documents, toDocuments(sources, options, null));
+  const read = (isSpring?: boolean): Documents => {
+    const grouping = isSpring === false ? null : byProfile(path, namespace, isSpring === true);
+    const [only] = toApplications(sources, options, grouping).values();
+    if (only === undefined) {
+      throw new Error("files with documents have no application");
     }
+    return only;
+  };
+  let documents = read(options.profiles);
+  let isGuess = false;
+  const isOpen = options.profiles === undefined && documents.profiles.size > 0;
+  const current = isOpen ? await unsplitRelease(context, namespace, documents, options) : null;
+  if (current !== null) {
+    const merged = read(false);
+    const choice = await chooseLayout(context, namespace, current, documents, merged, options);
+    isGuess = choice === "probably merged";
+    documents = choice === "split" ? documents : merged;
   }
-  printNotes(context.terminal, documents.notes);
-  return documents;
+  const { common, profiles, notes } = documents;
+  const names = profilesIn(() => read(true))?.filter((name) => !profiles.has(name));
+  printNotes(context.terminal, notes);
+  if (options.profiles === undefined && names?.length && (isOpen || !sources.files.has(path))) {
+    const why = isOpen && profiles.size === 0 ? `, as in the current release of ${namespace}` : "";
+    const effect = `all instances get the values of ${listNames(names)}`;
+    printNotes(context.terminal, [`warning: the profiles are merged${why}; ${CHOICE}; ${effect}`]);
+  }
+  return { ...documents, common: { ...common, mergedProfiles: isGuess ? undefined : names } };
+}
+
+/** Returns undefined for files that can only be merged, such as those with an invalid condition. */
+function profilesIn(read: () => Documents): string[] | undefined {
+  try {
+    return [...read().profiles.keys()];
+  } catch (error) {
+    if (error instanceof CliError && error.code === "DT_CLI_TREE") {
+      return undefined;
+    }
+    throw error;
+  }
 }
 
 /** Returns the documents of each application. Without `grouping`, there is one. Throws like `readDocuments`. */
@@ -53,6 +94,7 @@ export function toApplications(
   sources: Sources,
   options: SourceOptions,
   grouping: Grouping | null,
+  recordsFiles: boolean = false,
 ): Map<string, Documents> {
   const subject = `${sources.path} cannot be published`;
   const typed = { ...options, keepsTypes: true };
@@ -62,84 +104,92 @@ export function toApplications(
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }
   const order = new SpringOrder(documents);
-  const valuesOf = (application: string, profile: string): StoredValues => {
-    const source = sourceOf({ application, profile });
-    return order.mark(source, toValues(groups.get(source) ?? []));
-  };
-  return new Map(
-    Array.from(
-      Map.groupBy(documents, ({ application }) => application),
-      ([name, own]) => {
-        const named = [...new Set(own.map(({ profile }) => profile))].filter(
-          (profile) => profile !== "",
-        );
-        const profiles = new Map(named.map((profile) => [profile, valuesOf(name, profile)]));
-        return [name, { values: valuesOf(name, ""), profiles, notes }];
-      },
-    ),
-  );
-}
-
-function toDocuments(
-  sources: Sources,
-  options: SourceOptions,
-  grouping: Grouping | null,
-): Documents {
-  const [documents] = toApplications(sources, options, grouping).values();
-  if (documents === undefined) {
-    throw new Error("files with documents have no application");
+  if (order.reversed.size > 0) {
+    const keys = listNames([...order.reversed]);
+    notes.push(
+      `warning: YAML overrides the .properties file, but Spring does the opposite: ${keys}`,
+    );
   }
-  return documents;
+  const applications = new Map<string, Documents>();
+  for (const [application, all] of Map.groupBy(documents, (each) => each.application)) {
+    const profiles = new Map<string, Part>();
+    for (const [profile, own] of Map.groupBy(all, (each) => each.profile)) {
+      const source = sourceOf({ application, profile });
+      const values = order.mark(source, toValues(groups.get(source) ?? []));
+      const files = recordsFiles ? [...new Set(own.map(({ file }) => stemOf(file)))] : undefined;
+      profiles.set(profile, { values, files, mergedProfiles: [] });
+    }
+    const common = profiles.get("") ?? { values: new Map() };
+    profiles.delete("");
+    applications.set(application, { common, profiles, notes });
+  }
+  return applications;
 }
 
-/** Returns the values of the current release, or null if there is none or a profile already has a namespace. */
+/** Returns the current release, or null if there is none or a profile already has a namespace. */
 async function unsplitRelease(
   context: CliContext,
   namespace: string,
   { profiles }: Documents,
   options: ConnectOptions,
-): Promise<StoredValues | null> {
-  const valuesOf = (name: string): Promise<StoredValues | null> =>
-    readReleases(context, name, options, (_, { base }) => base?.values ?? null);
-  const current = await valuesOf(namespace);
+): Promise<Release | null> {
+  const baseOf = (name: string): Promise<Release | null> =>
+    readReleases(context, name, options, (_, { base }) => base);
+  const current = await baseOf(namespace);
   for (const profile of current === null ? [] : profiles.keys()) {
     // A login for a merged namespace may have no permission below it.
-    if ((await valuesOf(`${namespace}/${profile}`).catch(ifDenied(null))) !== null) {
+    if ((await baseOf(`${namespace}/${profile}`).catch(ifDenied(null))) !== null) {
       return null;
     }
   }
   return current;
 }
 
-/** Merges the profiles if `current` was published that way. Throws if that is unclear, and a split would remove keys. */
-function keepLayout(
+/**
+ * Follows what the current release records. If that does not settle it, a terminal asks. A script gets the layout that 0.4.0
+ * inferred from the keys, with a warning, or a usage error if a split could remove keys by mistake.
+ */
+async function chooseLayout(
+  { terminal }: CliContext,
   namespace: string,
-  current: StoredValues,
-  split: Documents,
+  { values: current, mergedProfiles }: Release,
+  { common: { values }, profiles }: Documents,
   merged: Documents,
-): Documents {
-  const moved = diffValues(split.values, merged.values).filter(({ after }) => after !== undefined);
-  const leaving = moved
-    .map(({ key }) => key)
-    .filter((key) => current.has(key) && !split.values.has(key));
+  { yes }: DocumentOptions,
+): Promise<"split" | "merged" | "probably merged"> {
+  if ([...profiles.keys()].every((name) => mergedProfiles?.includes(name))) {
+    return "merged";
+  }
+  const moved = diffValues(values, merged.common.values).filter(({ after }) => after !== undefined);
+  const held = moved.map(({ key }) => key).filter((key) => current.has(key));
+  const isUnclear = mergedProfiles?.length !== 0 && held.length > 0;
+  const doubt = `the current release of ${namespace} may merge the profiles ${listNames([...profiles.keys()])}`;
+  if (isUnclear && !yes && canAsk(terminal)) {
+    const reply = await ask(terminal, `dt: ${doubt}. Give each profile a namespace? [y/n] `);
+    if (!/^(?:y|yes|no?)$/iu.test(reply.trim())) {
+      throw usageError(CHOICE);
+    }
+    return /y/iu.test(reply) ? "split" : "merged";
+  }
   // Only a merged release has the conditions of documents, such as `spring.profiles`.
-  const profiles = [...split.profiles.values()];
-  const conditions = moved.filter(({ key }) => !profiles.some((values) => values.has(key)));
-  const isMerged =
+  const parts = [...profiles.values()];
+  const conditions = moved.filter(({ key }) => !parts.some((part) => part.values.has(key)));
+  const looksMerged =
     conditions.length > 0
       ? conditions.some(({ key }) => current.has(key))
-      : moved.every(({ key }) => current.has(key)) &&
+      : held.length === moved.length &&
         moved.some(({ key, after }) => String(current.get(key)) === String(after));
-  if (isMerged) {
-    const note = `warning: the profiles are merged, as in the current release of ${namespace}; ${CHOICE}`;
-    return { ...merged, notes: [...merged.notes, note] };
+  if (isUnclear && looksMerged) {
+    return "probably merged";
   }
-  if (leaving.length === 0) {
-    return split;
-  }
+  const leaving = held.filter((key) => !values.has(key));
   const move = `these keys move from ${namespace} to its profiles: ${listNames(leaving)}`;
-  if (conditions.length === 0) {
+  if (isUnclear && leaving.length > 0 && conditions.length === 0) {
     throw usageError(`${move}; ${CHOICE}`);
   }
-  return { ...split, notes: [...split.notes, `warning: ${move}`] };
+  if (isUnclear || leaving.length > 0) {
+    const what = leaving.length > 0 ? move : `${doubt}, which are now split`;
+    printNotes(terminal, [`warning: ${what}; ${CHOICE}`]);
+  }
+  return "split";
 }

@@ -1,6 +1,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { extname, join, resolve } from "node:path";
-import { byApplication, propertyOf, sourceOf, stemOf } from "@dt/server/internal";
+import { propertyOf, SHARED } from "@dt/kv/internal";
+import { byApplication, sourceOf, stemOf } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { fileError } from "../../cli-error.ts";
 import { readInput } from "../../input.ts";
@@ -36,10 +37,11 @@ export async function importRepository(
   } as const;
   const sources = await readRepository(terminal, directory);
   const read = (profiles: Iterable<string>): Map<string, Documents> =>
-    toApplications(sources, options, byApplication(options.application, new Set(profiles)));
+    toApplications(sources, options, byApplication(options.application, new Set(profiles)), true);
   const applications = read([...read([]).values()].flatMap(({ profiles }) => [...profiles.keys()]));
   const [first] = applications.values();
   printNotes(terminal, [...(first?.notes ?? []), ...unsupportedIn(applications)]);
+  printNotes(terminal, ambiguousIn(applications, options.application));
   const prefix = options.prefix === undefined ? "" : `${trimKey(options.prefix)}/`;
   const plans: Plan[] = [];
   for (const [name, documents] of applications) {
@@ -74,11 +76,27 @@ async function readRepository(terminal: Terminal, path: string): Promise<Sources
   return { path, files };
 }
 
+/** Warns of each name with a dash, unless `named` has its application, or a shared file or document has its profile. */
+function ambiguousIn(applications: Map<string, Documents>, named: readonly string[]): string[] {
+  const found = new Set<string>();
+  for (const [application, { common, profiles }] of applications) {
+    const parts = [SHARED, ...named].includes(application) ? [] : [common, ...profiles.values()];
+    for (const file of parts.flatMap(({ files = [] }) => files)) {
+      const profile = file.slice(application.length + 1);
+      if (file.includes("-") && applications.get(SHARED)?.profiles.has(profile) !== true) {
+        found.add(sourceOf({ application, profile }));
+      }
+    }
+  }
+  const note = `warning: these namespaces come from ambiguous file names: ${listNames([...found])}; pass --application for each application, because permissions and secrets follow the namespace`;
+  return found.size === 0 ? [] : [note];
+}
+
 function unsupportedIn(applications: ReadonlyMap<string, Documents>): string[] {
   const notes: string[] = [];
-  for (const [application, { values, profiles }] of applications) {
-    for (const [profile, own] of [["", values] as const, ...profiles]) {
-      for (const [key, value] of own) {
+  for (const [application, { common, profiles }] of applications) {
+    for (const [profile, own] of [["", common] as const, ...profiles]) {
+      for (const [key, value] of own.values) {
         const where = `warning: ${sourceOf({ application, profile })}: ${propertyOf(key)}`;
         if (String(value).startsWith("{cipher}")) {
           notes.push(`${where} is a {cipher} value, which is served without decryption`);

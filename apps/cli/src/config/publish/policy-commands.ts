@@ -36,8 +36,9 @@ export async function changeSecrets(
     secrets = options.remove
       ? secrets.filter((key) => !keys.includes(key))
       : [...new Set([...secrets, ...keys])].toSorted();
+    const change = { secrets, inherited: seen.policy.inherited?.filter((k) => !keys.includes(k)) };
     await changeReleases(context, namespace, options, (releases) =>
-      releases.setPolicy(seen, { secrets }),
+      releases.setPolicy(seen, change),
     );
   }
   const inherited = options.remove

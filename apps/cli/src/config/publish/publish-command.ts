@@ -8,9 +8,13 @@ import {
   Releases,
   MAX_VALUE_BYTES,
   type ReleaseState,
-  type StoredValues,
 } from "@dt/kv";
-import { commitChanges, MAX_TXN_OPERATIONS, type PendingRelease } from "@dt/kv/internal";
+import {
+  commitChanges,
+  MAX_TXN_OPERATIONS,
+  type Origin,
+  type PendingRelease,
+} from "@dt/kv/internal";
 import {
   findLostFormats,
   isRejected,
@@ -27,7 +31,7 @@ import { formatJson, type OutputFormat } from "../../output.ts";
 import { ask, canAsk } from "../../prompt.ts";
 import { print, printable, warn, type Terminal } from "../../terminal.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
-import { readDocuments, type DocumentOptions, type Documents } from "./documents.ts";
+import { readDocuments, type DocumentOptions, type Documents, type Part } from "./documents.ts";
 import { audiencesJson, listNames, printPreview } from "./preview-text.ts";
 import { warnOfDeniedMarks } from "../hidden-keys.ts";
 import { changeJson, describeTarget } from "../release-text.ts";
@@ -63,10 +67,10 @@ export interface FromOptions extends DocumentOptions {
   readonly propertyTypes?: "text" | "infer";
 }
 
-type Propose = (releases: Releases, seen: ReleaseState) => Promise<PublishProposal>;
+type Propose = (releases: Releases, seen: ReleaseState) => Promise<PublishProposal & Origin>;
 
 /** What a publish would do in one namespace. */
-export interface Plan extends PublishProposal {
+export interface Plan extends PublishProposal, Origin {
   readonly namespace: string;
   readonly seen: ReleaseState;
   readonly preview: Preview;
@@ -112,20 +116,21 @@ export async function publishRelease(
 export async function planDocuments(
   context: CliContext,
   namespace: string,
-  { values, profiles }: Pick<Documents, "values" | "profiles">,
+  { common, profiles }: Documents,
   options: PublishOptions & FromOptions,
 ): Promise<Plan[]> {
   const propose =
-    (read: StoredValues, secrets?: readonly string[]): Propose =>
+    (part: Part & PublishProposal): Propose =>
     async (_, { base }) => ({
-      values: keepTypes(read, base?.values ?? new Map(), options.propertyTypes === "infer"),
-      secrets,
+      ...part,
+      values: keepTypes(part.values, base?.values ?? new Map(), options.propertyTypes === "infer"),
     });
-  const main = await plan(context, namespace, options, propose(values));
-  const { secrets } = main.seen.policy;
+  const main = await plan(context, namespace, options, propose(common));
+  const { secrets, inherited } = main.seen.policy;
   const plans = [];
   for (const [profile, own] of profiles) {
-    plans.push(await plan(context, `${namespace}/${profile}`, options, propose(own, secrets)));
+    const part = { ...own, secrets, inherited };
+    plans.push(await plan(context, `${namespace}/${profile}`, options, propose(part)));
   }
   await warnOfOthers(context, namespace, plans, options);
   return [...plans, main];
@@ -274,11 +279,11 @@ async function prepare(
     rolling: rollingOf(options),
   };
   const pending = [];
-  for (const { namespace, seen, values, only, secrets } of plans) {
+  for (const { namespace, seen, values, only, secrets, ...origin } of plans) {
     context.namespace = namespace;
     pending.push(
       await withTreeToRead(context, options, (tree) =>
-        new Releases(tree, namespace).prepare(seen, values, { ...note, only, secrets }),
+        new Releases(tree, namespace).prepare(seen, values, { ...note, only, secrets }, origin),
       ),
     );
   }

@@ -1,6 +1,5 @@
-import { unicodeEscape } from "@dt/kv/internal";
+import { propertyName, unicodeEscape } from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
-import { propertyName } from "../../documents/spring-order.ts";
 import {
   isScalar,
   leavesOf,

@@ -1,10 +1,9 @@
 import { createHash } from "node:crypto";
 import { ignore } from "@dt/codec/internal";
 import { KvError, Releases, type KvClient } from "@dt/kv";
-import { overridersOf } from "@dt/kv/internal";
+import { overridersOf, propertyOf } from "@dt/kv/internal";
 import { memoryBudget } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
-import { propertyOf } from "../../documents/spring-order.ts";
 import { HttpError } from "../http-error.ts";
 import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
 
@@ -24,6 +23,7 @@ export interface DueRelease {
 export interface WrittenRelease {
   readonly body: Buffer;
   readonly etag: string;
+  readonly files: readonly string[];
   /** In the format `spring`: the properties that other sources override, each with those sources. */
   readonly overridden: readonly (readonly [property: string, sources: readonly string[]])[];
 }
@@ -101,7 +101,7 @@ function sizeOf(key: string, entry: Entry): number {
   const bytes =
     entry instanceof HttpError
       ? entry.message.length
-      : entry.body.length + OVERRIDDEN_BYTES * entry.overridden.length;
+      : entry.body.length + entry.files.join().length + OVERRIDDEN_BYTES * entry.overridden.length;
   return ENTRY_BYTES + key.length + bytes;
 }
 
@@ -109,14 +109,14 @@ async function load(releases: Releases, due: DueRelease, style: ReleaseStyle): P
   // These reads need no quorum, so an outage does not block the queue.
   const anywhere = { stale: true, minRevision: Math.max(due.revision, due.policyRevision) };
   const { schema } = await releases.policy(anywhere);
-  const { values, release } = await releases.release(due.release, anywhere);
+  const { values, release, files = [] } = await releases.release(due.release, anywhere);
   try {
     const body = Buffer.from(await writeRelease(values, schema, style));
     const hash = createHash("sha256").update(body).digest("hex");
     const overridden = [...(style.format === "spring" ? values : [])]
       .filter(([, value]) => overridersOf(value).some((source) => source !== ""))
       .map(([key, value]) => [propertyOf(key), overridersOf(value)] as const);
-    return { body, overridden, etag: `"${release}-${hash.slice(0, 16)}"` };
+    return { body, files, overridden, etag: `"${release}-${hash.slice(0, 16)}"` };
   } catch (error) {
     // A check that did not run may succeed later, so its error is not cached.
     if (

@@ -62,17 +62,17 @@ export class ReleaseReader {
 
   /**
    * Returns null if the instance has no release. Rejects with DT_KV_DENIED or DT_HTTP_FORMAT. The instance is recorded
-   * before this resolves, unless the request is a long poll.
+   * before this resolves, unless the request is a long poll. With `file`, only a release that was imported from that file counts.
    */
   async read(
     access: Access,
     keys: ReleaseKeys,
-    request: ReleaseRequest,
+    request: ReleaseRequest & { readonly file?: string },
     check: Check = "single",
   ): Promise<ServedRelease | null> {
     const { admitted, isStale } = access;
     const { caller, acl } = admitted;
-    const { instance, known, style } = request;
+    const { instance, known, style, file } = request;
     acl.check(caller, "read", keys.current);
     acl.check(caller, "read", keys.releases);
     const { assignment, revision, policyRevision } = await this.assignment(access, keys);
@@ -83,6 +83,9 @@ export class ReleaseReader {
     const due = { release, revision, policyRevision };
     const written =
       release === 0 ? null : await this.#cache.get(this.#client.tree, keys.namespace, due, style);
+    if (file !== undefined && (written instanceof HttpError || !written?.files.includes(file))) {
+      return null;
+    }
     // A poll that a release has woken has nothing new to report.
     const isWoken =
       check === "again" &&

@@ -1,10 +1,12 @@
+import { errorCode } from "@dt/cluster/internal";
 import { ReleaseKeys, SHARED } from "@dt/kv/internal";
 import { Parameters } from "../parameters.ts";
 import type { HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import { matchesProfiles, PROFILE_OPERATOR } from "../../documents/profile-expression.ts";
-import { unitOf } from "../../documents/spring-order.ts";
+import { ON_PROFILE, sourceOf, unitOf } from "../../documents/spring-order.ts";
+import { splitsOf } from "../../documents/spring-profiles.ts";
 import {
   noQuorum,
   noRelease,
@@ -19,6 +21,8 @@ const DEFAULT_LABELS = new Set(["main", "master"]);
 /** These cannot be the names of profiles with settings. */
 const OWN_NAMES = new Set(["current", "draft", "history", "instances", "releases"]);
 const MAX_SOURCES = 64;
+const MAX_SPLITS = 12;
+const UNUSABLE = /^DT_KV_(?:KEY_\w+|NOT_DIRECTORY|RELEASE_(?:DAMAGED|UNKNOWN)|REQUEST_MALFORMED)$/u;
 
 /** The names in the path of a request. */
 interface Selection {
@@ -31,15 +35,11 @@ interface Source {
   /** Spring's client treats a source as profile-specific if its name contains `-PROFILE`. */
   readonly name: string;
   readonly keys: ReleaseKeys;
-  /** The shared settings were not requested by name. */
-  readonly isImplied: boolean;
+  /** The requested application, and the profile if there is one. */
+  readonly path: readonly string[];
 }
 
-interface Found {
-  readonly sources: readonly (Source & ServedRelease)[];
-  /** The application has no source for this request, but it has other profiles. */
-  readonly hasProfiles: boolean;
-}
+type Found = Source & ServedRelease;
 
 /** Serves Spring Cloud Config's `/APPLICATION/PROFILES[/LABEL]` from the namespaces `[LABEL/]APPLICATION[/PROFILE]`. */
 export async function springEnvironment(
@@ -60,13 +60,13 @@ export async function springEnvironment(
     label === "" ||
     (DEFAULT_LABELS.has(label) && !(await hasAny(access, label, [...names, SHARED])));
   const directory = isUnlabeled ? "" : `${label}/`;
-  const { sources, hasProfiles } = await find(reader, access, request, {
-    directory,
-    names,
-    profiles,
-  });
+  const selection = { directory, names, profiles };
+  const sources = await find(reader, access, request, selection);
   // Spring Boot requests the default profile before the active ones, and a 404 would stop it.
-  if (sources.length === 0 && !(profileList === "default" && hasProfiles)) {
+  if (
+    sources.length === 0 &&
+    !(profileList === "default" && (await hasProfiles(access, selection)))
+  ) {
     for (const each of names) {
       admitted.acl.check(admitted.caller, "read", new ReleaseKeys(directory + each).current);
     }
@@ -99,7 +99,7 @@ export async function springEnvironment(
 /** Removes the properties that a later document defines in another of the sources. `unitsOf` caches their properties and lists. */
 function withoutOverridden(
   { body, overridden }: ServedRelease,
-  sources: Found["sources"],
+  sources: readonly Found[],
   unitsOf: Map<ServedRelease, ReadonlySet<string>>,
 ): Buffer {
   const parse = (json: Buffer): Record<string, unknown> =>
@@ -134,7 +134,7 @@ async function find(
   access: Access,
   request: ReleaseRequest,
   selection: Selection,
-): Promise<Found> {
+): Promise<Found[]> {
   const { admitted } = access;
   const { directory, names } = selection;
   const all = [...new Set([SHARED, ...names])];
@@ -144,22 +144,88 @@ async function find(
       all.map(async (name) => [name, await profilesOf(access, directory + name)] as const),
     ),
   );
-  const sources: (Source & ServedRelease)[] = [];
-  for (const source of sourcesOf(selection, stored)) {
-    const { keys, isImplied } = source;
+  const wanted = sourcesOf(selection, stored);
+  const own: Found[] = [];
+  for (const source of wanted) {
+    const { keys, path } = source;
     // A grant on one namespace must be enough, although Spring also asks for profiles that have no settings.
     const isSkipped =
       !admitted.may("read", keys.current) &&
-      (isImplied || (await reader.assignment(access, keys)).revision === 0);
+      (!names.includes(path[0] ?? "") || (await reader.assignment(access, keys)).revision === 0);
     const served = isSkipped ? null : await reader.read(access, keys, request);
     if (served !== null) {
-      sources.push({ ...source, ...served });
+      own.push({ ...source, ...served });
     }
   }
-  const hasProfiles = [...stored].some(([name, profiles]) =>
-    profiles.some((each) => admitted.may("read", `config/${directory}${name}/${each}/current`)),
-  );
-  return { sources, hasProfiles };
+  const sources: Found[] = [];
+  for (const source of wanted) {
+    const [name = ""] = source.path;
+    sources.push(...own.filter(({ keys }) => keys === source.keys));
+    // The owner of a similar name must not be able to add settings to a published application.
+    const isClosed = admitted.acl.guard.isOn && own.some(({ path }) => path.join("/") === name);
+    const isFound = own.some(({ files }) => files.includes(source.path.join("-")));
+    if (name !== SHARED && !isClosed && !isFound) {
+      sources.push(...(await findFile(reader, access, request, selection, source)));
+    }
+  }
+  return sources;
+}
+
+/** Returns the readable namespaces of other applications that were imported from the file of a source, such as `web-prod` for `web/prod`. */
+async function findFile(
+  reader: ReleaseReader,
+  access: Access,
+  request: ReleaseRequest,
+  { directory, profiles }: Selection,
+  { name, path }: Source,
+): Promise<Found[]> {
+  const file = path.join("-");
+  const found: Found[] = [];
+  const search = async ([application, ofFile]: [string, string]): Promise<void> => {
+    const conditions = (await profilesOf(access, directory + application)).filter(
+      (each) => each !== ofFile && matchesProfiles(each, [...profiles, ofFile]) === true,
+    );
+    for (const profile of [...conditions.slice(0, MAX_SOURCES), ofFile]) {
+      const keys = new ReleaseKeys(directory + sourceOf({ application, profile }));
+      const mayRead = [keys.current, keys.releases].every((k) => access.admitted.may("read", k));
+      const served = mayRead ? await reader.read(access, keys, { ...request, file }) : null;
+      if (served !== null) {
+        // The client evaluates the condition, and `ofFile` is not among its profiles.
+        const field = `"${ON_PROFILE}":"`;
+        const body = Buffer.from(String(served.body).replace(`${field}${ofFile}&`, field));
+        found.push({ ...served, name: `${name} (${keys.namespace})`, keys, path, body });
+      }
+    }
+  };
+  for (const each of splitsOf(file).slice(-MAX_SPLITS)) {
+    await (each[0] === path[0] ? null : search(each).catch(unlessUnusable));
+  }
+  return found;
+}
+
+/** Whether the caller may read a namespace that can be a profile of these applications, such as `web/prod` or `web-prod`. */
+async function hasProfiles(access: Access, { directory, names }: Selection): Promise<boolean> {
+  const starts = [SHARED, ...names].flatMap((name) => [
+    `${name}/`,
+    ...splitsOf(name).map(([application, profile]) => `${sourceOf({ application, profile })}-`),
+  ]);
+  for (const start of starts.slice(0, MAX_SOURCES).map((each) => `config/${directory}${each}`)) {
+    const parent = start.slice(0, start.lastIndexOf("/"));
+    const startAfter = start.endsWith("/") ? undefined : start;
+    const page = await access.tree.listKeys(parent, { startAfter }).catch(unlessUnusable);
+    for (const { key, kind } of page?.entries ?? []) {
+      const isNamespace = kind === "directory" && !OWN_NAMES.has(key.slice(parent.length + 1));
+      if (isNamespace && key.startsWith(start) && access.admitted.may("read", `${key}/current`)) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+/** Another application's namespace that is corrupt or has an invalid name must not fail a request. */
+function unlessUnusable(error: unknown): Promise<null> {
+  return UNUSABLE.test(errorCode(error)) ? Promise.resolve(null) : Promise.reject(error);
 }
 
 /** Spring's client can send headers, but no query parameters. */
@@ -175,7 +241,7 @@ function parseRequest({ request, parameters }: Query): ReleaseRequest {
 
 /** Returns the sources with the highest precedence first. A later profile wins, then an expression, and then a later name. */
 function sourcesOf(
-  { directory, names, profiles }: Selection,
+  { directory, profiles }: Selection,
   stored: ReadonlyMap<string, readonly string[]>,
 ): Source[] {
   const all = [...stored.keys()];
@@ -195,7 +261,7 @@ function sourcesOf(
     .map((path) => ({
       name: `dt:${path.join("-")}`,
       keys: new ReleaseKeys(directory + path.join("/")),
-      isImplied: !names.includes(path[0] ?? ""),
+      path,
     }))
     .toReversed();
 }

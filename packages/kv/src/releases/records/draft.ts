@@ -10,6 +10,7 @@ import {
   type StoredValues,
   type ValueJson,
 } from "../values/stored-values.ts";
+import { overridersOf, propertyOf, withOverriders } from "../values/overriders.ts";
 import { typedValue, typeOf } from "../values/value-type.ts";
 
 /** An edit of the next release. Each edit replaces the key and everything below it. */
@@ -111,7 +112,22 @@ export function applyDraft(base: StoredValues, entries: readonly DraftEntry[]): 
     }
     edited.add(key);
   }
-  return new Map([...[...base].filter(([key]) => isKept(key)), ...added.toReversed()]);
+  const values = new Map([...[...base].filter(([key]) => isKept(key)), ...added.toReversed()]);
+  const deleted = [...base.keys()].filter((key) => !values.has(key));
+  markSpellings(values, [...deleted, ...added.map(([key]) => key).toReversed()]);
+  return values;
+}
+
+/** Of two spellings, such as `db.pool` and `db/pool`, Spring gets the one that was edited last. Deleting it restores the other. */
+function markSpellings(values: Map<string, Buffer | null>, edited: readonly string[]): void {
+  const latest = new Map(edited.map((key) => [propertyOf(key), key]));
+  for (const [key, value] of values) {
+    const last = latest.get(propertyOf(key)) ?? key;
+    if (last !== key && value !== null) {
+      const others = overridersOf(value).filter((source) => source !== "");
+      values.set(key, withOverriders(value, values.get(last) ? [""] : others));
+    }
+  }
 }
 
 /** An edited variable keeps the spelling of its name, and an edited property remains text. */

@@ -56,6 +56,10 @@ export interface Release {
   readonly comment: string;
   /** Milliseconds since the epoch, by the publisher's clock. */
   readonly timeMs: number;
+  /** The Spring profiles whose documents were merged into the values. Absent if that is unknown, as in releases of 0.4.0. */
+  readonly mergedProfiles?: readonly string[] | undefined;
+  /** The files that `dt config import` last read for this namespace, without their extensions. */
+  readonly files?: readonly string[] | undefined;
 }
 
 /** An entry in the history of a namespace, with the assignment that it established. */
@@ -106,6 +110,8 @@ export interface InstanceReport extends Instance {
 export interface Policy {
   /** The keys whose values are masked, including everything below them. */
   readonly secrets: readonly string[];
+  /** Those of `secrets` that `dt config promote` took from a namespace related to its source. A script still gets their values. */
+  readonly inherited?: readonly string[] | undefined;
   /**
    * The JSON Schema that a release must satisfy, or null.
    *
@@ -170,12 +176,15 @@ const INSTANCE: Shape<InstanceReport> = {
 };
 const POLICY: Shape<Policy> = {
   secrets: isTexts,
+  inherited: optional(isTexts),
   schema: (value) => value === null || isRecord(value),
 };
 const RELEASE: Shape<ReleaseJson> = {
   ...NOTE,
   release: isCount,
   hash: isText,
+  mergedProfiles: optional(isTexts),
+  files: optional(isTexts),
   values: (value) => Array.isArray(value) && value.every(isEntry),
 };
 const EDIT: Shape<DraftEntryJson> = {

@@ -1,3 +1,4 @@
+import { indexOf, nameOf } from "../../document/key-segment.ts";
 import { canonicalOf, spelledNumber } from "./spelled-number.ts";
 import { typedValue, typeOf } from "./value-type.ts";
 
@@ -17,4 +18,18 @@ export function withOverriders(value: Buffer, sources: readonly string[]): Buffe
 
 export function overridersOf(value: Buffer | null | undefined): readonly string[] {
   return (value instanceof Buffer ? OVERRIDERS.get(value) : undefined) ?? [];
+}
+
+/** Returns the property of a stored key, such as `db.hosts[0]`. */
+export function propertyOf(key: string): string {
+  return /[%@[]/u.test(key)
+    ? propertyName(key.split("/").map((segment) => indexOf(segment) ?? nameOf(segment)))
+    : key.replaceAll("/", ".");
+}
+
+/** A number in `path` is a list index. */
+export function propertyName(path: readonly (string | number)[]): string {
+  return path
+    .map((name) => (typeof name === "number" ? `[${name}]` : name))
+    .reduce((head, name) => (name.startsWith("[") ? head + name : `${head}.${name}`));
 }

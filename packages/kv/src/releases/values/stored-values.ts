@@ -118,12 +118,18 @@ export function diffValues(before: StoredValues, after: StoredValues): ValueChan
     .toSorted((a, b) => comparePaths(a.key, b.key));
 }
 
-function isSame({ before, after }: ValueChange): boolean {
+/** Whether the values differ, but only in which Spring sources override them. */
+export function isReordered(before: StoredValues, after: StoredValues): boolean {
+  const changes = diffValues(before, after);
+  return changes.length > 0 && changes.every((change) => isSame(change, true));
+}
+
+function isSame({ before, after }: ValueChange, ignoresOrder = false): boolean {
   return before instanceof Buffer && after instanceof Buffer
     ? before.equals(after) &&
         canonicalOf(before) === canonicalOf(after) &&
         typeOf(before) === typeOf(after) &&
-        isDeepStrictEqual(overridersOf(before), overridersOf(after))
+        (ignoresOrder || isDeepStrictEqual(overridersOf(before), overridersOf(after)))
     : before === after;
 }
 
