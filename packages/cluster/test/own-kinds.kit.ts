@@ -119,7 +119,7 @@ export class SqliteCounter extends Counter {
 
 export const sqlite: GroupKind<number> = (_groupId, _entry, { directory }) => {
   const counter = new SqliteCounter(directory);
-  return { ...partsOf(counter), onStopped: () => counter.db.close() };
+  return { ...partsOf(counter), onReplicaClosed: () => counter.db.close() };
 };
 
 export function storeFile(dataDir: string, groupId: number): string {

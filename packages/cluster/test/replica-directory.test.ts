@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { GroupKind } from "../src/index.ts";
 import { Counter, newMembers, partsOf, SqliteCounter, startApplication } from "./own-kinds.kit.ts";
 
@@ -150,6 +150,8 @@ test("an onStopped that may delete a store of its own is not called when the nod
 
 test("an onStopped of a kind without a store or a directory is called only after a move or a removal", async () => {
   const { start } = await watchedCluster();
+  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
   let stops = 0;
   const own: GroupKind<number> = () => ({ ...partsOf(new Counter()), onStopped: () => stops++ });
   const first = await start({ own });
@@ -157,10 +159,38 @@ test("an onStopped of a kind without a store or a directory is called only after
   await first.increment(2);
   await first.stop();
   expect(stops).toBe(0);
+  expect(JSON.stringify(warn.mock.calls)).toMatch(
+    /onStopped of the group kind own .* use onReplicaClosed/u,
+  );
   const app = await start({ own });
   await app.increment(2);
   await app.admin.groups.remove(2);
   await expect.poll(() => stops).toBe(1);
+});
+
+test("onReplicaClosed runs after a failed start, a close and a removal, whatever its parameters", async () => {
+  const { start } = await watchedCluster();
+  const directory = scratchDirectory();
+  const events: string[] = [];
+  const own: GroupKind<number> = () => {
+    const counter = new SqliteCounter(directory);
+    if (events.length === 0) {
+      counter.store.load = () => Promise.reject(new Error("no"));
+    }
+    return {
+      ...partsOf(counter),
+      onReplicaClosed: (...reasons) => (counter.db.close(), events.push(...reasons)),
+      onStopped: () => events.push("onStopped"),
+    };
+  };
+  const first = await start({ own });
+  await first.admin.groups.add({ ...GROUP, kind: "own" });
+  await first.increment(2);
+  await first.stop();
+  const app = await start({ own });
+  expect(await app.increment(2)).toBe(2);
+  await app.admin.groups.remove(2);
+  await expect.poll(() => events).toEqual(["failed", "closing", "removed", "onStopped"]);
 });
 
 test("retries reuse a state machine whose store cannot load and cannot be closed", async () => {

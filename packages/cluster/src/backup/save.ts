@@ -56,7 +56,7 @@ export interface SavedBackup extends Omissions {
  * The result lists the excluded groups in `leftOut`, and the groups that were saved from a minority of
  * their replicas in `warnings`.
  *
- * dt reads the store of each kind in `kinds`, commits nothing to it, and then calls `onStopped`. Kinds
+ * dt reads the store of each kind in `kinds`, commits nothing to it, and then calls `onReplicaClosed`. Kinds
  * without a store are optional: with a synchronous state machine that takes snapshots, the backup holds one
  * snapshot instead of the entries after the newest one.
  */

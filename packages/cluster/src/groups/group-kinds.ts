@@ -50,6 +50,10 @@ export interface GroupParts<R = unknown> {
   /**
    * Called once, after the last call of the state machine. Close its files here. dt awaits the result before it calls the kind
    * again for this group, deletes `directory`, or finishes closing the node. An error is logged.
+   */
+  onReplicaClosed?(reason: StopReason): unknown;
+  /**
+   * The earlier form of `onReplicaClosed`, which runs first. Without that hook, dt warns when it skips this one.
    *
    * Unless the kind has read `directory`, the function must declare `reason` to be called for `failed` and `closing`. Version
    * 0.2.0 made no such calls, so a function without the parameter may delete the replica's files. If dt cannot close a state

@@ -41,6 +41,8 @@ export interface GroupEvents {
   readonly onFailed: (error: RaftError) => void;
 }
 
+type Hook = "onReplicaClosed" | "onStopped";
+
 /** The result of one call of a kind. */
 interface Opened {
   readonly parts: GroupParts<never>;
@@ -60,10 +62,11 @@ export class HostedGroups {
   readonly #logger: Logger;
   readonly #node: GroupNode;
   readonly #kinds: GroupKinds;
-  /** The replicas whose `onStopped` has not been called. */
+  /** The replicas that their kind has not closed. */
   readonly #opened = new Map<number, Opened>();
   /** The failed replicas that have entries which a recovery has discarded. */
   readonly #outdated = new Set<number>();
+  readonly #warnedKinds = new Set<string>();
   /** The number of groups that are starting. */
   #starting = 0;
 
@@ -103,7 +106,7 @@ export class HostedGroups {
     const opened = isReused ? before : this.#callKind(groupId, entry);
     try {
       const group = await this.#addGroup(groupId, entry, opened.parts, start, events);
-      if (!("store" in opened.parts.stateMachine) || canClose(opened)) {
+      if (!("store" in opened.parts.stateMachine) || hooksOf(opened, "failed").length > 0) {
         group.allowRestarts();
       }
       opened.failedStarts = 0;
@@ -252,18 +255,25 @@ export class HostedGroups {
   /** Never rejects. */
   async #release(groupId: number, reason: StopReason): Promise<void> {
     const opened = this.#opened.get(groupId);
-    const continues = reason === "failed" || reason === "closing";
-    if (opened === undefined || (continues && !canClose(opened))) {
+    if (opened === undefined) {
       return;
     }
-    this.#opened.delete(groupId);
-    try {
-      await opened.parts.onStopped?.(reason);
-    } catch (error) {
-      this.#logger.error(
-        { groupId, reason, error, detail: String(error) },
-        "onStopped of a group kind failed",
-      );
+    const { parts, entry } = opened;
+    const hooks = hooksOf(opened, reason);
+    if (hooks.length > 0) {
+      this.#opened.delete(groupId);
+    } else if (parts.onStopped !== undefined && !this.#warnedKinds.has(entry.kind)) {
+      this.#warnedKinds.add(entry.kind);
+      const message = `onStopped of the group kind ${entry.kind} declares no parameter, so it was skipped for "${reason}"; use onReplicaClosed, which always runs`;
+      process.emitWarning(message, "ClusterWarning");
+    }
+    for (const hook of hooks) {
+      try {
+        await parts[hook]?.(reason);
+      } catch (error) {
+        const facts = { groupId, reason, error, detail: String(error) };
+        this.#logger.error(facts, `${hook} of a group kind failed`);
+      }
     }
   }
 
@@ -272,9 +282,11 @@ export class HostedGroups {
   }
 }
 
-/** False if `onStopped` is missing, or may have been written for versions that called it only after a move or a removal. */
-function canClose({ parts, usesDirectory }: Opened): boolean {
-  return parts.onStopped !== undefined && (parts.onStopped.length > 0 || usesDirectory());
+/** Omits an `onStopped` that may have been written for versions that called it only after a move or a removal. */
+function hooksOf({ parts, usesDirectory }: Opened, reason: StopReason): readonly Hook[] {
+  const isAlways = parts.onStopped !== undefined && (parts.onStopped.length > 0 || usesDirectory());
+  const hooks: Hook[] = parts.onReplicaClosed === undefined ? [] : ["onReplicaClosed"];
+  return isAlways || reason === "moved" || reason === "removed" ? [...hooks, "onStopped"] : hooks;
 }
 
 /**

@@ -15,14 +15,14 @@ import type { GroupPlan, OffsetPlan, Replay } from "./group-plan.ts";
 
 /**
  * Creates the state machine of a replica on a stopped node. dt reads its `store`, commits nothing to it, and then calls and awaits
- * `onStopped("closing")`. A `GroupKind` that keeps its store in `directory` can be passed as it is. If the replica has no such
+ * its hooks with `closing`. A `GroupKind` that keeps its store in `directory` can be passed as it is. If the replica has no such
  * directory yet, the kind gets an empty temporary one.
  */
 export type OfflineKind = (
   groupId: number,
   entry: GroupEntry,
   node: ReplicaContext & { readonly nodeId: number; readonly dataDir: string },
-) => Pick<GroupParts, "stateMachine" | "onStopped">;
+) => Pick<GroupParts, "stateMachine" | "onReplicaClosed" | "onStopped">;
 
 /** The state machines with which a backup or a recovery reads groups. `tree` and `flat` are built in. */
 export interface OfflineOptions {
@@ -81,6 +81,7 @@ export async function useKind<T>(
     try {
       return await work(parts?.stateMachine);
     } finally {
+      await parts?.onReplicaClosed?.("closing");
       await parts?.onStopped?.("closing");
     }
   } finally {

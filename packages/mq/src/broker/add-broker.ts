@@ -97,7 +97,7 @@ export function addBroker(node: OpenNode): Broker {
         }
       },
       onLog: (opened) => void (log = opened),
-      onStopped: (_reason) => partitions.forgetStopped(groupId),
+      onReplicaClosed: () => partitions.forgetStopped(groupId),
       options: PARTITION_OPTIONS,
     };
   };
