@@ -89,6 +89,15 @@ class Fleet {
     );
   }
 
+  /** Adds the record of another process of an instance, whose lease has this time left. Returns its key. */
+  async addProcess(id: string, remainingMs: number): Promise<string> {
+    const lease = await this.#kv.leases.grant(remainingMs);
+    const key = this.keyOf(`${id} ${lease}`);
+    const record = { format: 1, ...instanceOf(id), release: 2, problem: null, timeMs: 0 };
+    await this.#kv.put(key, JSON.stringify(record), { lease });
+    return key;
+  }
+
   keyOf(id: string): string {
     return pollRecordKey(this.#keys, "", id);
   }
@@ -217,18 +226,51 @@ it("counts an instance that has joined the wave, and leaves the rollback to the 
   );
 });
 
-it("fails a wave as soon as an instance has restarted twice", async () => {
+it("fails a wave when an instance has crashed and restarted twice", async () => {
   const fleet = new Fleet("looping", 4);
   const [id = ""] = await fleet.roll({ healthyMs: HOUR_MS });
-  // The record of a killed process remains, and the next process writes its own.
-  const start = async (n: number): Promise<Rollout | undefined> => {
-    const report = { instance: instanceOf(id), release: 2, problem: null, isUnconfirmed: false };
-    await recordPolls(kv, [{ ...report, key: fleet.keyOf(`${id} ${n}`) }]);
-    return fleet.step();
-  };
   await fleet.step();
-  expect(await start(1)).toMatchObject({ state: "running" });
-  expect((await start(2))?.problems[0]).toBe(`${id} keeps restarting`);
+  // The record of a killed process remains until its lease runs out.
+  const first = await fleet.addProcess(id, 14_000);
+  expect(await fleet.step()).toMatchObject({ state: "running" });
+  await kv.delete(first);
+  await fleet.addProcess(id, 14_000);
+  expect((await fleet.step())?.problems[0]).toBe(`${id} keeps restarting`);
+});
+
+it("lets no other instance stand in for one that may be in a crash loop", async () => {
+  const fleet = new Fleet("crowded", 1);
+  const [id = ""] = await fleet.roll({ healthyMs: HOUR_MS, timeoutMs: HOUR_MS });
+  await fleet.report(["joined"], 2);
+  await fleet.step();
+  await fleet.addProcess(id, HOUR_MS);
+  await fleet.addProcess(id, HOUR_MS);
+  expect(await fleet.step(HOUR_MS + 60_000)).toMatchObject({ state: "running" });
+});
+
+it.each(["in turn", "together"])("passes a wave whose host runs scripts %s", async (order) => {
+  const namespace = order.replace(" ", "-");
+  const fleet = new Fleet(namespace, 1);
+  const [id = ""] = await fleet.roll({ healthyMs: HOUR_MS });
+  await fleet.report([id], 2);
+  await fleet.step();
+  for (const count of [2, 3, 4]) {
+    const script = await openSettings(kv, {
+      schema: ANY,
+      namespace,
+      releases: true,
+      instance: { id },
+    });
+    onTestFinished(() => script.leave());
+    await expect
+      .poll(() => fleet.releases.instances())
+      .toHaveLength(order === "together" ? count : 2);
+    expect(await fleet.step()).toMatchObject({ state: "running" });
+    if (order === "in turn") {
+      await script.leave();
+    }
+  }
+  expect(await fleet.step(HOUR_MS + 60_000)).toMatchObject({ state: "done" });
 });
 
 it("replaces the stopped instances of a small wave until maxFailures is used up", async () => {

@@ -21,6 +21,13 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "internals" as const,
     reason: "it allows no further command",
   })),
+  {
+    releases: ["cddabb38"],
+    file: "packages/kv/test/rollout.test.ts",
+    tests: ["fails a wave as soon as an instance has restarted twice"],
+    kind: "corrected",
+    reason: "three processes with one id counted as a crash loop, although all had live leases",
+  },
   ...["golden", "sqlite"].map((name) => ({
     releases: ["b04252e8"],
     file: `packages/service/test/${name}.test.ts`,

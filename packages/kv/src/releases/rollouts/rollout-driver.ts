@@ -18,7 +18,7 @@ import { failRollout, nextWave, type RollingAssignment, type Rollout } from "./r
 /** Every instance receives the problems with the assignment, so they are bounded. */
 const MAX_PROBLEMS = 5;
 const MAX_PROBLEM_CHARACTERS = 500;
-/** An instance that starts again this often in one wave is in a crash loop. */
+/** An instance that crashes and starts again this often in one wave is in a crash loop. */
 const LOOP_RESTARTS = 2;
 /** How long a standby leaves a due step to the leader. The leader may need one more lease renewal to see a wave as healthy. */
 const STANDBY_MS = RECORD_TTL_MS / 2;
@@ -34,10 +34,9 @@ interface Observed {
   /** When each record was first seen with the release, by the record's lease and `timeMs`. */
   readonly sinceMs: Map<string, number>;
   /** The leases of each instance's records, and how many it had when it was first seen. Each process has its own lease. */
-  readonly starts: Map<
-    string,
-    { readonly leases: Set<bigint | undefined>; readonly first: number }
-  >;
+  readonly starts: Map<string, { readonly leases: Set<bigint>; readonly first: number }>;
+  /** Whether each of those leases had missed a renewal when it was last seen. A process that closes revokes its lease before that. */
+  readonly hasCrashed: Map<bigint, boolean>;
 }
 
 /** The IDs of a wave's instances, by their state. */
@@ -109,6 +108,7 @@ export class RolloutDriver {
         dueMs: null,
         sinceMs: new Map(),
         starts: new Map(),
+        hasCrashed: new Map(),
       };
     }
     const observed = this.#observed;
@@ -117,6 +117,7 @@ export class RolloutDriver {
       (each: ListedInstance): each is Member =>
         !(each.instance instanceof KvError) && each.instance.due === rollout.release,
     );
+    const crowded = await this.#observeProcesses(members, observed);
     const census = takeCensus(members, observed);
     const running = followersOf(listed.map(({ instance }) => instance));
     const advance = (stopped?: number): RollingAssignment =>
@@ -131,11 +132,32 @@ export class RolloutDriver {
           : failRollout(current, rollout, problems);
       return this.#commit(current, observed, next);
     }
-    if (!(await this.#isHealthy(rollout, members, census, observed))) {
+    if (!(await this.#isHealthy(rollout, members, census, observed, crowded))) {
       observed.dueMs = null;
       return current;
     }
     return this.#commit(current, observed, advance());
+  }
+
+  /** Updates `starts` and `hasCrashed`. Returns the instances with so many records that they may prove to be in a crash loop. */
+  async #observeProcesses(members: readonly Member[], observed: Observed): Promise<string[]> {
+    const following = members.filter(({ instance }) => isFollowing(instance));
+    const crowded: string[] = [];
+    const watched: bigint[] = [];
+    for (const [id, records] of Map.groupBy(following, ({ instance }) => instance.id)) {
+      const known = observed.starts.get(id) ?? { leases: new Set(), first: records.length };
+      const leases = records.flatMap(({ node }) => node.lease ?? []);
+      leases.forEach((lease) => known.leases.add(lease));
+      observed.starts.set(id, known);
+      watched.push(...(known.leases.size > known.first ? leases : []));
+      crowded.push(...(leases.length >= known.first * (1 + LOOP_RESTARTS) ? [id] : []));
+    }
+    while (watched.length > 0) {
+      for (const { id, remainingMs } of await this.#kv.leases.list(watched.splice(0, MAX_LEASES))) {
+        observed.hasCrashed.set(id, remainingMs < RECORD_TTL_MS / 2);
+      }
+    }
+    return crowded;
   }
 
   /** The record of a crashed instance remains until it expires, so only a later renewal of its lease proves its health. */
@@ -144,6 +166,7 @@ export class RolloutDriver {
     members: readonly Member[],
     { rejected, looping }: Census,
     { sinceMs, term }: Observed,
+    crowded: readonly string[],
   ): Promise<boolean> {
     const nowMs = this.#nowMs();
     const candidates = new Map<bigint, { readonly id: string; readonly ageMs: number }>();
@@ -164,9 +187,6 @@ export class RolloutDriver {
         suspects.add(id);
       }
     }
-    if (suspects.size > toleratedBy(rollout)) {
-      return false;
-    }
     const leases = candidates.size < neededBy(rollout) ? [] : [...candidates.keys()];
     const healthy = new Set<string>();
     // A new leader resets all leases.
@@ -180,7 +200,9 @@ export class RolloutDriver {
         }
       }
     }
-    return isSameLeader && healthy.size >= neededBy(rollout);
+    crowded.filter((id) => !healthy.has(id)).forEach((id) => suspects.add(id));
+    const isTolerated = suspects.size <= toleratedBy(rollout);
+    return isSameLeader && isTolerated && healthy.size >= neededBy(rollout);
   }
 
   async #commit(
@@ -229,20 +251,14 @@ export class RolloutDriver {
   }
 }
 
-/** Adds the members to `starts`, which names those that disappear later. */
-function takeCensus(members: readonly Member[], { starts }: Observed): Census {
-  const following = members.filter(({ instance }) => isFollowing(instance));
-  for (const [id, records] of Map.groupBy(following, ({ instance }) => instance.id)) {
-    const known = starts.get(id) ?? { leases: new Set(), first: records.length };
-    records.forEach(({ node }) => known.leases.add(node.lease));
-    starts.set(id, known);
-  }
+function takeCensus(members: readonly Member[], { starts, hasCrashed }: Observed): Census {
   const idsOf = (test: (each: RunningInstance) => boolean): Set<string> =>
     new Set(members.flatMap(({ instance }) => (test(instance) ? instance.id : [])));
   const rejected = idsOf(({ status }) => status === "rejected");
   const looping = idsOf(({ id }) => {
-    const known = starts.get(id);
-    return known !== undefined && known.leases.size >= known.first * (1 + LOOP_RESTARTS);
+    const { leases, first } = starts.get(id) ?? { leases: new Set<bigint>(), first: 1 };
+    const crashes = [...leases].filter((lease) => hasCrashed.get(lease)).length;
+    return Math.min(crashes, leases.size - first) >= first * LOOP_RESTARTS;
   });
   const alive = idsOf(
     (each) => isFollowing(each) && !rejected.has(each.id) && !looping.has(each.id),
