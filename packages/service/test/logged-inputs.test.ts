@@ -18,6 +18,7 @@ import {
 } from "../src/index.ts";
 import { versionsOf } from "../src/replica/capabilities.ts";
 import { encodeJson, EntryKind } from "../src/replica/entries.ts";
+import { InputWriter } from "../src/shard/input-writer.ts";
 import { ShardContext } from "../src/shard/shard-context.ts";
 import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
@@ -89,37 +90,40 @@ describe("state in memory", () => {
     expect(await client.next()).toBeGreaterThan(first);
   });
 
-  test("by default keeps its quorum when an edited write throws on purpose while a migration is pending", async () => {
-    const before = (state: Wallet, price: number) => {
-      if (price > state.balance) {
-        throw new Error("too expensive");
-      }
-      return (state.balance -= price);
-    };
-    const after = (state: Wallet, price: number) => {
-      if (price > state.balance) {
-        throw new Error(`${price} is too expensive`);
-      }
-      return (state.balance -= price);
-    };
-    const V1 = wallet((write) => write(z.int(), before), { ignoreDivergence: undefined });
-    const V2 = wallet((write) => write(z.int(), after), {
-      ignoreDivergence: undefined,
-      migrations: [(state) => void (state.balance += 0)],
-    });
-    const cluster = await Cluster.start(V1, 3);
-    const client = await cluster.connect(V1);
-    await client.pay(1);
-    await cluster.run(2, V2);
-    await cluster.run(3, V2);
-    await cluster.lead(1);
-    await expect(client.pay(1000)).rejects.toMatchObject({ code: "DT_SERVICE_FAILED" });
-    expect(await client.pay(1)).toBe(98);
-    await cluster.settled();
-    await untilChecked(cluster, 1);
-    await cluster.settled();
-    expect(cluster.logOf(2) + cluster.logOf(3)).not.toContain("DT_SERVICE_DIVERGED");
-  });
+  test.each([Error, TypeError])(
+    "keeps its quorum when an edited write throws as on the leader (%#)",
+    async (Thrown) => {
+      const before = (state: Wallet, price: number) => {
+        if (price > state.balance) {
+          throw new Thrown("too expensive");
+        }
+        return (state.balance -= price);
+      };
+      const after = (state: Wallet, price: number) => {
+        if (price > state.balance) {
+          throw new Thrown(`${price} is too expensive`);
+        }
+        return (state.balance -= price);
+      };
+      const V1 = wallet((write) => write(z.int(), before), { ignoreDivergence: undefined });
+      const V2 = wallet((write) => write(z.int(), after), {
+        ignoreDivergence: undefined,
+        migrations: [(state) => void (state.balance += 0)],
+      });
+      const cluster = await Cluster.start(V1, 3);
+      const client = await cluster.connect(V1);
+      await client.pay(1);
+      await cluster.run(2, V2);
+      await cluster.run(3, V2);
+      await cluster.lead(1);
+      await expect(client.pay(1000)).rejects.toMatchObject({ code: "DT_SERVICE_FAILED" });
+      expect(await client.pay(1)).toBe(98);
+      await cluster.settled();
+      await untilChecked(cluster, 1);
+      await cluster.settled();
+      expect(cluster.logOf(2) + cluster.logOf(3)).not.toContain("DT_SERVICE_DIVERGED");
+    },
+  );
 
   test("by default stops a replica whose changed write lacks a field of its migration", async () => {
     type Audited = Wallet & { prices: number[] };
@@ -166,8 +170,6 @@ describe("state in memory", () => {
     await cluster.deploy(V2, [3]);
     await cluster.lead(1);
     await cluster.settled();
-    // A new leader compares digests. Between the next write and its check, that would mark node 3 for replacement.
-    Object.assign(cluster.group(2)!.stateMachine, { replicaDigest: undefined });
     await cluster.group(1)!.transferLeadership(3);
     await until("node 2 to lead", () => cluster.group(2)?.isLeader);
     expect(await client.pay(1)).toBe(98);
@@ -193,6 +195,44 @@ describe("state in memory", () => {
     await client.pay(1);
     expect(new Set(await readAll())).toEqual(new Set([98]));
   });
+
+  test("a digest between a changed write and its check does not outlast the rollback", async () => {
+    const V1 = withFee(0);
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.pay(1);
+    const check = vi.spyOn(InputWriter.prototype, "check").mockReturnValue();
+    onTestFinished(() => check.mockRestore());
+    await cluster.settled();
+    await cluster.deploy(withFee(5), [3]);
+    await cluster.deploy(V1, [1]);
+    Object.assign(cluster.group(1)!.stateMachine, { replicaDigestEveryMs: 1 });
+    await cluster.lead(1);
+    await client.pay(1);
+    const digest = vi.spyOn(cluster.group(3)!.stateMachine, "replicaDigest");
+    await until(
+      "three comparisons",
+      async () => (await client.pay(0), digest.mock.calls.length > 3),
+    );
+    expect(cluster.group(3)!.status().divergedIndex).toBe(0);
+    check.mockRestore();
+    await client.pay(1);
+    await expect.poll(() => cluster.logOf(3)).toContain("DT_SERVICE_DIVERGED");
+    await cluster.deploy(V1, [3]);
+    await cluster.lead(3);
+    expect(await client.balance()).toBe(97);
+  });
+
+  test.each([{}, { maxLevel: 3 }])(
+    "runs a migration once on the leader, with %j",
+    async (level) => {
+      let runs = 0;
+      const Migrated = withFee(0, { migrations: [(state) => void (state.balance += ++runs)] });
+      const cluster = await Cluster.start(Migrated, 1, { group: { ...QUICK, ...level } });
+      expect(await (await cluster.connect(Migrated)).pay(0)).toBe(101);
+      expect(runs).toBe(1);
+    },
+  );
 
   test("a leader with a changed write counts the code of a voter that has crashed", async () => {
     const V1 = withFee(0);
@@ -487,6 +527,45 @@ describe('state: "sqlite"', NEEDS_SQLITE, () => {
     await cluster.deploy(V1, [3]);
     await cluster.lead(3);
     expect(await client.count()).toBe(2);
+  });
+
+  test("applies each write once while the SQL of an edited write fails as on the leader", async () => {
+    const add: typeof addSame = (db, id) =>
+      id % 2 === 0 ? addSame(db, id) : db.run`DELETE FROM missing`.changes;
+    const Before = notes("inputs", [TABLE], add);
+    const Edited = notes("inputs", [TABLE, COLUMN], (db, id) => add(db, id));
+    const cluster = await Cluster.start(Before, 3);
+    const client = await cluster.connect(Before);
+    await client.add(0);
+    await cluster.deploy(Edited, [3]);
+    await cluster.lead(1);
+    const goal = cluster.group(1)!.status().lastIndex + 100;
+    let count = 1;
+    while (cluster.group(3)!.status().appliedIndex < goal) {
+      await expect(client.add(1)).rejects.toMatchObject({ code: "DT_SERVICE_FAILED" });
+      await client.add(2 * count++);
+      expect(cluster.group(3)!.stopped).toBeNull();
+    }
+    await cluster.deploy(Edited, [2, 1]);
+    await cluster.lead(3);
+    expect(await client.count()).toBe(count);
+    expect(cluster.logOf(3)).not.toContain("DT_SERVICE_DIVERGED");
+  });
+
+  test("stores a failure whose check does not arrive", async () => {
+    const cluster = await Cluster.start(V1, 3);
+    const client = await cluster.connect(V1);
+    await client.add(1);
+    const check = vi.spyOn(InputWriter.prototype, "check").mockReturnValue();
+    onTestFinished(() => check.mockRestore());
+    await cluster.settled();
+    await cluster.deploy(notes("inputs", [TABLE, COLUMN], addWithToken), [3]);
+    await cluster.lead(1);
+    await client.add(2);
+    await cluster.settled();
+    check.mockRestore();
+    await client.add(3);
+    await expect.poll(() => cluster.logOf(3)).toContain("add has changed");
   });
 
   test("by default keeps a replica stopped that has stored the rejection of an acknowledged write", async () => {

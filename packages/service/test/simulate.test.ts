@@ -15,6 +15,18 @@ for (const { state, seats, requirement } of VARIANTS) {
   });
 }
 
+test("the simulated shard runs the writes of every key", async () => {
+  const ran = new Set<number>();
+  const service = defineService({
+    name: "sharded",
+    shards: 16,
+    state: () => ({}),
+    methods: ({ write }) => ({ run: write(z.int(), (_, key) => void ran.add(key)) }),
+  });
+  await simulateService(service, { seed: 1, write: (random) => ["run", random.int(1, 4)] });
+  expect(ran).toEqual(new Set([1, 2, 3, 4]));
+});
+
 describe("the simulation rejects", () => {
   test("a timer that stays due", async () => {
     const service = defineService({

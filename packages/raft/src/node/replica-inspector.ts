@@ -22,6 +22,7 @@ export interface InspectorParts {
       | "replicaCapabilities"
       | "replicaDigest"
       | "replicaDigestEveryMs"
+      | "discardsDigests"
       | "onOutvoted"
       | "outvotedIndex"
     >;
@@ -163,6 +164,10 @@ export class ReplicaInspector {
     const replicas = voters.filter((id) => !witnesses.includes(id));
     const majority = Math.floor(replicas.length / 2) + 1;
     const replies = await this.askAll({ digestIndex: index });
+    const all = [...replies.values()].flatMap((reply) => reply?.digest ?? []);
+    if (this.#parts.config.stateMachine.discardsDigests?.(all) === true) {
+      return;
+    }
     const digests = replicas.flatMap((id) => replies.get(id)?.digest ?? []);
     const countOf = (digest: string): number => digests.filter((each) => each === digest).length;
     const hasMajority = digests.some((digest) => countOf(digest) >= majority);

@@ -110,6 +110,9 @@ export interface StateMachine<R = unknown> {
    */
   onOutvoted?(index: number): void;
 
+  /** Whether the leader discards these digests, because a later entry decides which replica is wrong. @internal */
+  discardsDigests?(digests: readonly string[]): boolean;
+
   /**
    * Above 0, this replica is known to be wrong since that entry. It transfers leadership, rejects transfers and linearizable reads,
    * and campaigns last. It still votes and stores entries.
@@ -197,6 +200,12 @@ export interface AsyncStateMachine<R = unknown> extends Omit<StateMachine<R>, "a
 
   /** An entry of this `bizType` is the only one in its batch, and so in its transaction. Read once. @internal */
   readonly isolatedBizType?: number;
+
+  /**
+   * Called before the commit of a batch that later entries could join. Above 0, the group rolls the store back, waits that long,
+   * and applies the batch again with those entries. @internal
+   */
+  postponeBatchMs?(): number;
 }
 
 /** Returns the state machine if it is asynchronous, and otherwise null. */

@@ -110,14 +110,19 @@ export function defineService<M extends Methods>(options: {
   /** Returns the methods by name. `close`, `then`, `toJSON` and the members of `Object.prototype` are reserved. */
   readonly methods: (builders: CallBuilders) => M;
 }): RpcService<M>;
-/** Of so many overloads, the compiler explains only why the last one does not match, so this one has every option. @hidden */
-export function defineService<M extends Methods, State = SqliteDatabase, _Mistaken = never>(
+/**
+ * Of so many overloads, the compiler explains only why the last one does not match, so this one has every option.
+ * `ReturnType` also reads the last one, and sets `NoCall` to `unknown`. @hidden
+ */
+export function defineService<M extends Methods, State = SqliteDatabase, NoCall = never>(
   options: Omit<ReplicatedOptions<State, M>, "methods"> & {
     readonly database?: "sqlite";
     readonly state?: "sqlite" | (() => State);
     readonly methods: (builders: StateBuilders<State> & CallBuilders) => M;
   },
-): Mistake<"with database or state, use write and read; without, use call">;
+): unknown extends NoCall
+  ? RpcService<M>
+  : Mistake<"with database or state, use write and read; without, use call">;
 export function defineService(options: {
   readonly state?: unknown;
   readonly database?: unknown;

@@ -3,7 +3,14 @@ import * as z from "zod";
 import type { connect, ServiceClient } from "../client/connect.ts";
 import type { Database, SqliteDatabase, SqlValue } from "../sqlite/database.ts";
 import { defineService } from "./define-service.ts";
-import type { Method, Methods, ReplicatedService, Schema, StateBuilders } from "./service.ts";
+import type {
+  Method,
+  Methods,
+  ReplicatedService,
+  RpcService,
+  Schema,
+  StateBuilders,
+} from "./service.ts";
 
 const state = () => new Map<string, number>();
 const Keyed = z.object({ account: z.string() });
@@ -18,6 +25,14 @@ test("a method that always fails does not compile", () => {
     row: read(z.int(), (_, id) => ({ id, at: new Date(0) })),
   });
   expect(() => defineService({ name: "shop", state, methods })).toThrow("must be synchronous");
+});
+
+test("ReturnType gives a service, although a call with the wrong builder does not", () => {
+  expectTypeOf<ReturnType<typeof defineService>>().toEqualTypeOf<RpcService>();
+  const methods = ({ read }: StateBuilders<object>) => ({ get: read(() => 1) });
+  const define = () => defineService({ name: "a", methods });
+  expectTypeOf(define).returns.toHaveProperty("mistake");
+  expect(define).toThrow("must be created with call");
 });
 
 test("a misspelt shardBy does not compile with database", () => {

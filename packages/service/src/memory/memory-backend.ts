@@ -33,6 +33,8 @@ export class MemoryBackend implements Backend {
   #before: number | null = null;
   /** The state before a migration that no leader has tried. It is restored if the migration throws. */
   #saved: Buffer | null = null;
+  /** The state after the last trial. */
+  #tried: object | null = null;
   #nextCheckMs = -Infinity;
 
   constructor(service: string, state: object, logger: Logger) {
@@ -57,18 +59,23 @@ export class MemoryBackend implements Backend {
   }
 
   tryOut(work: () => void): boolean {
-    const { state } = this;
     const saved = this.#serialized();
     if (saved === null) {
       return false;
     }
-    this.state = restoreValue(saved) as object;
+    const copy = restoreValue(saved) as object;
     try {
       work();
+      this.#tried = this.state;
     } finally {
-      this.state = state;
+      this.state = copy;
     }
     return true;
+  }
+
+  keepTrial(): boolean {
+    this.state = this.#tried ?? this.state;
+    return this.#tried !== null;
   }
 
   suspendForeignKeys(): void {}
@@ -77,6 +84,7 @@ export class MemoryBackend implements Backend {
     const nowMs = performance.now();
     this.#saved = isMigration && typeof seed === "number" ? this.#serialized() : null;
     this.#before = null;
+    this.#tried = null;
     if (!isMigration && (nowMs >= this.#nextCheckMs || this.isStrict)) {
       this.#before = this.checksum(this.isStrict ? Infinity : CHECK_BUDGET, 0);
       const fromMs = Math.max(this.#nextCheckMs, nowMs - CHECK_BURST_MS * CHECK_SHARE);

@@ -40,6 +40,8 @@ export interface Backend {
   attach(progress: Progress): Storage;
   /** Runs `work` and then undoes it. Returns false without running it if the state is in use or cannot be copied. */
   tryOut(work: () => void, foreignKeys: boolean): boolean;
+  /** Redoes the last `tryOut` without running its work. Returns false if a write has followed it. */
+  keepTrial?(): boolean;
   /** Turns off foreign key actions for the current batch, which must not have changed anything yet. */
   suspendForeignKeys(): void;
   beginWrite(start: WriteStart, isMigration: boolean): void;

@@ -5,7 +5,7 @@ import { commandOf } from "../definition/description.ts";
 import { isStrict, type ReplicatedService, type WriteContext } from "../definition/service.ts";
 import { decodeValue } from "../definition/values.ts";
 import { FAILED } from "../errors.ts";
-import type { Backend } from "./backend.ts";
+import type { Backend, WriteStart } from "./backend.ts";
 import { Fit, isMigration, type Version, versionsOf } from "./capabilities.ts";
 import { DECLINED, encodeJson, type Entry, EntryKind, NO_RESULT, type Upgrade } from "./entries.ts";
 import type { MethodRunner, Outcome } from "./method-runner.ts";
@@ -32,6 +32,10 @@ interface TriedUpgrade extends Upgrade {
   readonly seed: string;
 }
 
+/** How long and how often a database waits for the leader's result before it stores a failure. */
+const WAIT_MS = 100;
+const MAX_WAITS = 20;
+
 const ON_THE_LEADER =
   "Start the version that wrote the log, which may be newer than this one, and give each changed write a new version";
 
@@ -45,6 +49,12 @@ export class InputLog {
   readonly #isStrict: boolean;
   readonly #writes = new Map<number, readonly Version[]>();
   readonly #sources = new Map<unknown, number>();
+  /** The first changed write that has thrown before its migration, until a check covers it. */
+  #thrown: { index: number; name: string; cause: unknown } | null = null;
+  /** The entry for whose check the current batch waits, and how often it has waited. */
+  readonly #awaited = { index: 0, waits: 0 };
+  /** The position and the capabilities of the last trial, if it has succeeded. */
+  #trial = "";
 
   constructor(
     service: ReplicatedService,
@@ -86,6 +96,17 @@ export class InputLog {
     return encodeJson([mark, [index, checksum]]);
   }
 
+  /** Keeps a failure out of the database until its check, so that a rollback of the code is enough if the leader has succeeded. */
+  postponeBatchMs(): number {
+    const index = this.#thrown?.index ?? 0;
+    const last = this.#awaited;
+    // A batch waits only for its first failure. Otherwise a stream of bad calls would postpone it forever.
+    const isWaiting = index === last.index ? last.waits > 0 : index > 0 && last.waits === 0;
+    last.waits = isWaiting ? (last.waits + 1) % MAX_WAITS : 0;
+    last.index = index;
+    return last.waits > 0 ? WAIT_MS : 0;
+  }
+
   /**
    * Runs the migrations of an upgrade and undoes them. Returns their outcome with the entry to propose. A state that cannot be
    * copied is not tried, and gets the entry of 0.3.0, which may fail.
@@ -98,11 +119,12 @@ export class InputLog {
   ): { outcome: Outcome | null; bizType: number; payload: Buffer } {
     const { isChecked, index } = this.#progress;
     const start = { seed: isChecked ? seed : index, timestampMs, level };
-    let outcome: Outcome | null = null;
+    let outcome = null as Outcome | null;
     const isTried = this.#backend.tryOut(
       () => void (outcome = this.#runner.migrate(upgrade.enables, start, 0)),
       upgrade.foreignKeys || !isChecked,
     );
+    this.#trial = outcome?.failure === null ? [index, ...upgrade.enables].join() : "";
     const tried: TriedUpgrade = { ...upgrade, after: index, seed };
     return isTried && isChecked
       ? { outcome, bizType: EntryKind.migration, payload: encodeJson(tried) }
@@ -144,10 +166,8 @@ export class InputLog {
     const premature = progress.fit === Fit.newer ? outcome.failure : null;
     const isSuspect = premature !== null || this.#isStrict;
     if (isSuspect && !isOld && payload.f !== this.#sources.get(method.run)) {
-      if (premature?.code === FAILED && suggestsOldSchema(premature.cause)) {
-        // The write has probably succeeded on the leader. Stop before the failure is stored.
-        const what = `${name} has changed, and fails before the migrations of this version have run`;
-        this.#runner.stop(progress.diverged(what, ON_THE_LEADER, premature.cause), true);
+      if (premature?.code === FAILED) {
+        this.#thrown ??= { index, name, cause: premature.cause };
       }
       progress.suspectIndex = index;
     }
@@ -165,10 +185,9 @@ export class InputLog {
       this.#runner.stop(progress.diverged(`${repeated} had failed, and has now succeeded`, remedy));
     }
     const added = capabilities.filter((capability) => !progress.enabled.has(capability));
-    const checksum = this.#checksumBefore(index);
     const outcome = added.some((each) => isMigration(each))
-      ? this.#runner.migrate(added, { seed: index, timestampMs }, checksum)
-      : { result: "", failure: null, checksum };
+      ? this.#runMigrations(index, added, { seed: index, timestampMs })
+      : { result: "", failure: null, checksum: this.#checksumBefore(index) };
     return this.#enable(index, added, outcome);
   }
 
@@ -184,11 +203,7 @@ export class InputLog {
     if (!foreignKeys) {
       this.#backend.suspendForeignKeys();
     }
-    const outcome = this.#runner.migrate(
-      enables,
-      { seed, timestampMs, level },
-      this.#checksumBefore(index),
-    );
+    const outcome = this.#runMigrations(index, enables, { seed, timestampMs, level });
     if (outcome.failure !== null) {
       const what = "a migration that had succeeded has failed here";
       this.#runner.stop(
@@ -196,6 +211,13 @@ export class InputLog {
       );
     }
     return this.#enable(index, enables, outcome);
+  }
+
+  /** Keeps the result of the trial if it can, because a second run would see what the first has changed outside the state. */
+  #runMigrations(index: number, enables: readonly string[], start: WriteStart): Outcome {
+    const isTried = this.#trial === [this.#progress.index, ...enables].join();
+    const hasRun = isTried && this.#backend.keepTrial?.() === true;
+    return this.#runner.migrate(hasRun ? [] : enables, start, this.#checksumBefore(index));
   }
 
   #enable(index: number, capabilities: readonly string[], outcome: Outcome): Buffer {
@@ -215,13 +237,20 @@ export class InputLog {
       if (own === undefined) {
         continue;
       }
+      const thrown = this.#thrown;
+      const isCovered = thrown !== null && thrown.index <= index;
       if (own[1] !== checksum) {
-        const what = `the results up to entry ${index} are not the acknowledged ones, so a write has changed or is not deterministic`;
+        const reason = isCovered
+          ? `${thrown.name} has changed, and fails before the migrations of this version have run`
+          : "a write has changed or is not deterministic";
+        const what = `the results up to entry ${index} are not the acknowledged ones, so ${reason}`;
         const remedy = `${ON_THE_LEADER}. ${this.#backend.remedy}`;
-        this.#runner.stop(progress.diverged(what, remedy), progress.suspectIndex > 0);
+        const error = progress.diverged(what, remedy, thrown?.cause);
+        this.#runner.stop(error, progress.suspectIndex > 0);
         // Later checks pass again if the later results match.
         progress.checksum = (progress.checksum + checksum - own[1]) >>> 0;
       }
+      this.#thrown = isCovered ? null : thrown;
       this.confirmedIndex = index;
       if (index >= progress.suspectIndex) {
         progress.suspectIndex = 0;
@@ -248,14 +277,4 @@ export class InputLog {
     progress.index = index;
     return bytes;
   }
-}
-
-/**
- * Whether a write's error, or its direct cause, is what a missing table, column or field produces. An error that the write
- * throws on purpose may occur on every replica, so the next check decides whether the replica stops.
- */
-function suggestsOldSchema(error: unknown): boolean {
-  return [error, error instanceof Error ? error.cause : undefined].some(
-    (each) => each instanceof TypeError || (each instanceof Error && "errcode" in each),
-  );
 }

@@ -137,6 +137,11 @@ function makeStateMachine(
     // Another part of the state may match, but the replica stays wrong.
     replicaDigest: () =>
       replica.isDiverged() ? crypto.randomUUID() : replica.digest(DIGEST_BUDGET),
+    // The next check stops a replica with other results, and a restart with the right code may repair it.
+    discardsDigests: (digests) =>
+      replica.needsMajorityCode &&
+      new Set(digests.flatMap((each) => each.split("/").slice(0, -1))).size > 1,
+    ...(storage.store && { postponeBatchMs: () => inputs.postponeBatchMs() }),
     onOutvoted,
     get outvotedIndex() {
       return replica.outvotedIndex;

@@ -24,6 +24,8 @@ export interface Route {
 
 /** In place of a `ReadMode`. */
 export const WRITE = -1;
+/** The number of a simulated shard, which serves every key. */
+export const ANY_SHARD = -1;
 
 type Read = (state: unknown, input: unknown, context: ReadContext) => unknown;
 
@@ -204,7 +206,7 @@ export class Shard {
   #checkShard(input: unknown, mode: number, body: Buffer, start: number, end: number): void {
     const { service } = this.#context.replica;
     const wanted = shardOf(input, service);
-    if (wanted === null || wanted === this.#number) {
+    if (wanted === null || wanted === this.#number || this.#number === ANY_SHARD) {
       return;
     }
     // A string or a number is no key if the caller has chosen another shard, unless it is a write's only possible key.

@@ -12,7 +12,7 @@ import { MemoryBackend } from "../memory/memory-backend.ts";
 import { DECLINED, EntryKind } from "../replica/entries.ts";
 import { Replica } from "../replica/replica.ts";
 import { ShardContext } from "../shard/shard-context.ts";
-import { Shard } from "../shard/shard.ts";
+import { ANY_SHARD, Shard } from "../shard/shard.ts";
 import { STAYS_DUE, Timers } from "../shard/timers.ts";
 
 /** One process of a simulated member. */
@@ -99,7 +99,7 @@ export class SimulatedReplicas {
       process.logger,
       () => `seed-${++this.#seeds}`,
     );
-    const shard = new Shard(0, context, () => true);
+    const shard = new Shard(ANY_SHARD, context, () => true);
     process.running = { group, shard, timers: new Timers(context, shard) };
   }
 

@@ -57,7 +57,10 @@ const START: AppliedPosition = { index: 0, term: 0, chain: 0, timestampMs: 0 };
 export class ApplyStage<R> {
   readonly #core: RaftCore;
   readonly #log: RaftLog;
-  readonly #stateMachine: Pick<AsyncStateMachine<R>, "applyBatch" | "isolatedBizType">;
+  readonly #stateMachine: Pick<
+    AsyncStateMachine<R>,
+    "applyBatch" | "isolatedBizType" | "postponeBatchMs"
+  >;
   /** Null for a synchronous state machine. */
   readonly #tasks: MachineTasks | null;
   readonly #proposals: ProposalQueue<R>;
@@ -82,11 +85,13 @@ export class ApplyStage<R> {
   #isFetching = false;
   #fetched: readonly EntryBatch[] | null = null;
   #failed = false;
+  /** See `AsyncStateMachine.postponeBatchMs`. */
+  #isPostponed = false;
   /** The batch that spans turns, because its last entry is long or a task applies it, and its results so far. */
   #suspended: { readonly batch: EntryBatch; readonly results: R[] } | null = null;
   /** Called once, before the next entry is applied. */
   beforeNextEntry: (() => void) | null = null;
-  /** A batch ends at this entry, unless later ones have already been read from the log. */
+  /** A batch ends at this entry, unless it was postponed or later entries have already been read from the log. */
   holdIndex = Infinity;
 
   constructor(
@@ -217,7 +222,7 @@ export class ApplyStage<R> {
     // A store that got ahead of the durable log would force a reset of the log after a crash.
     const lastIndex = Math.min(
       core.commitIndex,
-      this.holdIndex,
+      this.#isPostponed ? Infinity : this.holdIndex,
       tasks.durable === null ? Infinity : core.durableIndex,
     );
     if (lastIndex <= this.#appliedIndex) {
@@ -237,8 +242,9 @@ export class ApplyStage<R> {
     this.#suspended = { batch, results };
     // A snapshot may replace the core's configurations while the task runs.
     const configuration = core.configurationAt(batch.lastIndex);
+    const canGrow = batch.lastIndex === lastIndex;
     tasks
-      .run("batch", () => this.#applyInTask(tasks, batch, results, configuration))
+      .run("batch", () => this.#applyInTask(tasks, batch, results, configuration, canGrow))
       .catch((error: unknown) => this.#fail(batch.firstIndex, error));
   }
 
@@ -247,6 +253,7 @@ export class ApplyStage<R> {
     batch: EntryBatch,
     results: R[],
     configuration: Configuration,
+    canGrow: boolean,
   ): Promise<void> {
     const cursor = this.#cursor;
     const { lastIndex: index, term, chain, bytes } = batch;
@@ -262,6 +269,15 @@ export class ApplyStage<R> {
           await tasks.awaitable(this.#stateMachine.applyBatch(cursor, results));
         } while (this.#resumes(results));
         this.#checkResults(batch, results);
+        const waitMs = canGrow ? (this.#stateMachine.postponeBatchMs?.() ?? 0) : 0;
+        this.#isPostponed = waitMs > 0;
+        if (this.#isPostponed) {
+          await tasks.durable?.rollBack();
+          cursor.startAt(level);
+          await tasks.pause("later entries", waitMs);
+          this.#suspended = null;
+          return;
+        }
         await tasks.durable?.commit({
           index,
           term,

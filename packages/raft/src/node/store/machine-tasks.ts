@@ -97,13 +97,18 @@ export class MachineTasks {
         await this.durable.rollBack();
         this.#setFull(asError(error));
       }
-      this.#throwIfStopped();
-      await this.#fibers.run("disk space", function* () {
-        yield* sleepUntilShutdown(RETRY_MS);
-      });
-      this.#throwIfStopped();
+      await this.pause("disk space", RETRY_MS);
     }
     this.#setFull(null);
+  }
+
+  /** Waits within a task. Rejects if the group stops. */
+  async pause(reason: string, ms: number): Promise<void> {
+    this.#throwIfStopped();
+    await this.#fibers.run(reason, function* () {
+      yield* sleepUntilShutdown(ms);
+    });
+    this.#throwIfStopped();
   }
 
   /** Makes the return value of `applyBatch` awaitable. A generator runs as a fiber of the group. */
