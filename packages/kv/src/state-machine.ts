@@ -2,15 +2,10 @@
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { NEW_HISTORY_LEVEL, type HistoryStart } from "@dt/raft/internal";
 import { scheduler } from "@dt/rpc/internal";
-import {
-  DIRECTORY_KINDS,
-  DIRECTORY_LEVEL,
-  EntryKind,
-  HISTORY_LEVEL,
-  TXN_LEVEL,
-} from "./command/numbers.ts";
+import { DIRECTORY_KINDS, DIRECTORY_LEVEL, EntryKind, HISTORY_LEVEL } from "./command/numbers.ts";
 import { Rejection } from "./rejection.ts";
 import { decodeResult, encodeResult } from "./apply/result-codec.ts";
+import { writeOf } from "./server/write-commands.ts";
 import { TreeRestore } from "./snapshot/tree-restore.ts";
 import { TreeSnapshot } from "./snapshot/tree-snapshot.ts";
 import { digestTrees } from "./store/digest.ts";
@@ -49,8 +44,6 @@ function notify({ history }: Tree): void {
 
 /** Each store may do this work even in a turn that is used up, so a busy store does not starve the others. */
 const MIN_TURN_WORK = 4096;
-
-const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 
 /**
  * The raft state machine of the key-value store. It tolerates any payload: an invalid entry changes nothing
@@ -201,11 +194,13 @@ export class KvStateMachine implements StateMachine<KvResult> {
    * newer version and continue.
    */
   accepts(kind: number, level: number = 0): boolean {
-    const plain = kind > DIRECTORY_KINDS ? kind - DIRECTORY_KINDS : kind;
-    const isLater = kind > DIRECTORY_KINDS ? level < DIRECTORY_LEVEL : false;
-    // The kinds before `txn` require a store with directories.
-    const isFitting = plain < EntryKind.txn ? this.tree.rules.hasDirectories : level >= TXN_LEVEL;
-    return KINDS.has(plain) && !isLater && isFitting;
+    const write = writeOf(kind);
+    return (
+      write !== undefined &&
+      level >= write.level &&
+      (kind <= DIRECTORY_KINDS || level >= DIRECTORY_LEVEL) &&
+      (write.trees !== "hierarchical" || this.tree.rules.hasDirectories)
+    );
   }
 
   /**

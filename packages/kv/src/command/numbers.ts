@@ -20,7 +20,8 @@ export const KvCommand = {
 
 /**
  * The kinds of log entries. The payload of an entry is the request body, byte for byte. A new kind,
- * or a new meaning of a kind, requires a feature level (see CONTRIBUTING.md).
+ * or a new meaning of a kind, requires a feature level (see CONTRIBUTING.md). Each kind has a
+ * descriptor in `server/write-commands.ts`.
  */
 export const EntryKind = {
   put: 1,
@@ -38,7 +39,10 @@ export const EntryKind = {
 
 const LAST_DIRECTORY_COMMAND = 87;
 
-/** Maps a command to its number for the cluster metadata: 72 to 79 and 84 to 95, in the administrative range. */
+/**
+ * Maps a command up to `KvCommand.lease` to its number for the cluster metadata: 72 to 79 and 84 to 87. The numbers
+ * after those belong to other administrative commands.
+ */
 export function directoryCommand(command: number): number {
   return command + (command < KvCommand.watch ? 40 : 44);
 }
@@ -47,7 +51,7 @@ export function isDirectoryCommand(command: number): boolean {
   return command >= directoryCommand(KvCommand.put) && command <= LAST_DIRECTORY_COMMAND;
 }
 
-/** Added to an entry kind to address the cluster metadata, which gives 17 to 21. */
+/** Added to an entry kind to address the cluster metadata, which gives 17 to 23. */
 export const DIRECTORY_KINDS = 16;
 /** The feature level that enables cluster metadata entries and their snapshot section. */
 export const DIRECTORY_LEVEL = 1;
@@ -57,7 +61,7 @@ export const HISTORY_LEVEL = 1;
 export const LARGE_VALUE_LEVEL = 1;
 /** The feature level at which every member supports joined puts. */
 export const JOINED_PUTS_LEVEL = 1;
-/** The feature level that enables EntryKind.txn and all later kinds. */
+/** The feature level that enables transactions, leases and changes to the history. */
 export const TXN_LEVEL = 1;
 /** The feature level that limits the work of a transaction entry; see `MAX_TXN_WORK`. */
 export const TXN_WORK_LEVEL = 2;

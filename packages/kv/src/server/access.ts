@@ -31,8 +31,11 @@ export type Access = (
 
 /** The access check of each command. A batch is allowed or denied as a whole. */
 export const ACCESS = {
-  put: (guard, request, body, start, end) =>
-    allowsField(guard, request, "write", body, start, keyFieldEnd(body, start, end)),
+  put: (guard, request, body, start, end) => {
+    const keyEnd = keyFieldEnd(body, start, end);
+    const keyFrom = keyStart(body, start + KEY_LENGTH_BYTES, keyEnd);
+    return keyEnd < 0 || allows(guard, request, "write", body, keyFrom, keyEnd);
+  },
   get: (guard, request, body, start, end) =>
     allows(guard, request, "read", body, keyStart(body, start + GET_FLAGS_BYTES, end), end),
   delete: (guard, request, body, start, end) =>
@@ -74,6 +77,7 @@ export const ACCESS = {
     return isAllowed;
   },
   txn: allowsTxns,
+  wholeTree: (guard, request) => guard.allows(request, "write", "", true),
 } as const satisfies Readonly<Record<string, Access>>;
 
 /** Wraps a handler in an access check. Returns it unchanged if there is no guard. The body of a read starts with its flags. */
@@ -107,18 +111,6 @@ export function guarded(
       rejectRequest(request, Rejection.denied, reason);
     }
   };
-}
-
-function allowsField(
-  guard: Pick<KvGuard, "allows">,
-  request: IncomingRequest,
-  permission: KvPermission,
-  body: Buffer,
-  start: number,
-  keyEnd: number,
-): boolean {
-  const keyFrom = keyStart(body, start + KEY_LENGTH_BYTES, keyEnd);
-  return keyEnd < 0 || allows(guard, request, permission, body, keyFrom, keyEnd);
 }
 
 function allows(

@@ -1,13 +1,10 @@
-import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
-import { EntryKind } from "../command/numbers.ts";
-import { readTxns, type OperationFields, type TxnFields } from "../command/txn/txn-fields.ts";
 import { OperationKind, PutFlag } from "../command/txn/txn-numbers.ts";
-import { BatchPutWalk } from "../command/write/batch-put.ts";
-import { readCas } from "../command/write/cas.ts";
+import type { BatchPutWalk } from "../command/write/batch-put.ts";
 import { keyStart } from "../store/byte-key.ts";
 import type { Node } from "../store/node.ts";
 import { hasLease } from "../store/record.ts";
 import type { Tree } from "../store/tree.ts";
+import type { TxnWrite, Write, WriteVisitor } from "./write-commands.ts";
 
 /** What a write adds to a tree: nothing, only leases and their small keys, or other data. */
 export const Growth = { none: 0, leases: 1, data: 2 } as const;
@@ -22,40 +19,28 @@ const MAX_LEASED_BYTES = 4096;
  */
 export function growthOf(
   tree: Tree,
-  kind: number,
+  write: Write,
   body: Buffer,
   start: number,
   end: number,
 ): Growth {
-  switch (kind) {
-    case EntryKind.put: {
-      const keyEnd = keyFieldEnd(body, start, end);
-      return putGrowth(tree, body, start + KEY_LENGTH_BYTES, keyEnd, end - keyEnd);
-    }
-    case EntryKind.mkdir:
-      return putGrowth(tree, body, start, end, 0);
-    case EntryKind.cas: {
-      const cas = readCas(body, start, end);
-      return typeof cas === "number"
-        ? Growth.none
-        : putGrowth(tree, body, cas.keyStart, cas.keyEnd, end - cas.expectedEnd);
-    }
-    case EntryKind.batchPut:
-      for (const walk = new BatchPutWalk(body, start, end); walk.next();) {
-        if (itemGrowth(tree, body, walk) !== Growth.none) {
-          return Growth.data;
-        }
+  let largest: Growth = Growth.none;
+  const add = (growth: Growth): void => void (largest = Math.max(largest, growth) as Growth);
+  const visitor: WriteVisitor = {
+    put: (_body, from, to, valueStart, valueEnd) =>
+      add(putGrowth(tree, body, from, to, valueEnd - valueStart)),
+    batch(_body, walk) {
+      while (largest === Growth.none && walk.next()) {
+        add(itemGrowth(tree, body, walk));
       }
-      return Growth.none;
-    case EntryKind.txn: {
-      const txns = readTxns(body, start, end, tree.rules);
-      return typeof txns === "number"
-        ? Growth.none
-        : largest(txns.map((txn) => txnGrowth(tree, txn)));
-    }
-    default:
-      return kind === EntryKind.lease ? Growth.leases : Growth.data;
-  }
+    },
+    mkdir: (_body, from, to) => add(putGrowth(tree, body, from, to, 0)),
+    delete() {},
+    operation: (operation) => add(operationGrowth(tree, operation)),
+    grantLease: () => add(Growth.leases),
+  };
+  write.visit(visitor, body, start, end, tree.rules);
+  return largest;
 }
 
 /** Classifies the current put of a batch. */
@@ -68,16 +53,8 @@ function putGrowth(tree: Tree, body: Buffer, from: number, to: number, valueByte
   return hasRoom(node, valueBytes) ? Growth.none : Growth.data;
 }
 
-/** The branch that will execute is not known yet, so both count. */
-function txnGrowth(tree: Tree, { success, failure }: TxnFields): Growth {
-  return largest([...success, ...failure].map((operation) => operationGrowth(tree, operation)));
-}
-
-function operationGrowth(tree: Tree, operation: OperationFields): Growth {
-  if (operation.kind === OperationKind.txn) {
-    return txnGrowth(tree, operation.txn);
-  }
-  if (operation.kind !== OperationKind.put && operation.kind !== OperationKind.mkdir) {
+function operationGrowth(tree: Tree, operation: TxnWrite): Growth {
+  if (operation.kind === OperationKind.delete) {
     return Growth.none;
   }
   const isPut = operation.kind === OperationKind.put;
@@ -98,8 +75,4 @@ function operationGrowth(tree: Tree, operation: OperationFields): Growth {
 
 function hasRoom(node: Node | null, valueBytes: number): boolean {
   return node !== null && valueBytes <= node.valueLength;
-}
-
-function largest(growths: readonly Growth[]): Growth {
-  return Math.max(Growth.none, ...growths) as Growth;
 }

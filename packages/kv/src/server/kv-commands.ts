@@ -2,9 +2,6 @@
 import { failRequest, RaftError, type ReadWaiter } from "@dt/raft";
 import type { CommandTable, Handler, IncomingRequest } from "@dt/rpc";
 import { checkBatchGet } from "../command/read/batch-get.ts";
-import { BatchPutWalk } from "../command/write/batch-put.ts";
-import { checkCas } from "../command/write/cas.ts";
-import { checkDelete } from "../command/write/delete.ts";
 import {
   encodeFreshGetReply,
   encodeGetReply,
@@ -12,21 +9,16 @@ import {
   GET_FLAGS_BYTES,
 } from "../command/read/get.ts";
 import { addResponseHeaders } from "../command/header.ts";
-import { readKeep } from "../command/keep.ts";
 import { readList } from "../command/read/list.ts";
-import { checkMkdir } from "../command/write/mkdir.ts";
 import {
   directoryCommand,
   DIRECTORY_KINDS,
-  EntryKind,
   FLAG_FRESHNESS,
   FLAG_LEASES,
   FLAG_REPLICA,
   FLAG_STALE,
   KvCommand,
 } from "../command/numbers.ts";
-import { checkPut } from "../command/write/put.ts";
-import { readTxns } from "../command/txn/txn-fields.ts";
 import { withQuota } from "../quota/quota-check.ts";
 import { QuotaManager } from "../quota/quota-manager.ts";
 import { Rejection } from "../rejection.ts";
@@ -48,12 +40,13 @@ import { WriteProposal } from "./proposals.ts";
 import { WaitingBatchGet, WaitingGet, WaitingList, WaitingSearch } from "./reads.ts";
 import { allowsRange, rangeHandler } from "./range-reads.ts";
 import { rejectRequest } from "./reject.ts";
-import { withSizeLimit } from "./size-limit.ts";
+import { SizeLimit } from "./size-limit.ts";
 import { treeMemory } from "./tree-memory.ts";
 import { checker } from "../errors.ts";
 import { KvStateMachine } from "../state-machine.ts";
 import { ServedWatches } from "../watch/served-watch-stream.ts";
 import { hubOf } from "../watch/watch-hub.ts";
+import { LEASE_WRITE, PLAIN_WRITES, type PlainWrite, type Write } from "./write-commands.ts";
 
 /** The group that each state machine serves. */
 const groups = new WeakMap<KvStateMachine, GroupHandle>();
@@ -79,8 +72,6 @@ function checkGroup(group: GroupHandle, stateMachine: KvStateMachine): void {
   groups.set(stateMachine, group);
 }
 
-type Check = (body: Buffer, start: number, end: number) => Rejection | 0;
-
 /**
  * Registers the key-value commands in the command table of a group. Throws DT_KV_OPTIONS if the
  * options are invalid or `stateMachine` is not the group's state machine.
@@ -94,15 +85,6 @@ export function addKvCommands(
   checkGroup(group, stateMachine);
   addTreeCommands(table, group, stateMachine.tree, USERS, options);
   addResponseHeaders(table, group, stateMachine);
-  const compact = writeHandler(group, EntryKind.compact, checkCompact);
-  const { rules } = stateMachine.tree;
-  const keep = writeHandler(group, EntryKind.keep, (body, start, end) => {
-    const change = readKeep(body, start, end, rules);
-    return typeof change === "number" ? change : 0;
-  });
-  const guard = options?.guard ?? null;
-  table.on(KvCommand.compact, guarded(guard, allowsAll, rules, compact));
-  table.on(KvCommand.keep, guarded(guard, allowsAll, rules, keep));
 }
 
 /**
@@ -110,7 +92,7 @@ export function addKvCommands(
  * command numbers. A `KvClient` with `tree: "directory"` calls these commands. Restrict them to
  * administrators.
  *
- * The numbers are 72 to 79 and 84 to 95. Below feature level 1, writes fail with DT_KV_UNKNOWN_COMMAND or
+ * The numbers are 72 to 79 and 84 to 87. Below feature level 1, writes fail with DT_KV_UNKNOWN_COMMAND or
  * DT_RAFT_ENTRY_UNKNOWN.
  */
 export function addDirectoryCommands(
@@ -149,26 +131,32 @@ function addTreeCommands(
   // The cluster metadata must stay writable, so that an administrator can move or remove groups.
   const limited =
     kinds === USERS.kinds
-      ? withSizeLimit(observed, tree, resolved.maxTreeBytes ?? Infinity)
+      ? new SizeLimit(observed, tree, resolved.maxTreeBytes ?? Infinity)
       : observed;
-  const add = (name: keyof typeof ACCESS, handler: Handler): void => {
-    const spared = withSpaceCheck(group, hasSpace, name, tree.rules, handler);
-    const fitting = withQuota(group, guard, manager, name, spared);
-    const isRead = name === "get" || name === "batchGet" || name === "list";
-    const checked = guarded(guard, ACCESS[name], tree.rules, fitting, isRead);
-    table.on(commandOf(KvCommand[name]), name === "txn" ? sizeFirst(group, checked) : checked);
-  };
-  add("put", writeHandler(limited, kinds + EntryKind.put, checkPut));
-  add("delete", writeHandler(observed, kinds + EntryKind.delete, checkDelete));
-  add("cas", writeHandler(limited, kinds + EntryKind.cas, checkCas));
-  add("batchPut", writeHandler(limited, kinds + EntryKind.batchPut, checkBatchPut));
-  add("mkdir", writeHandler(limited, kinds + EntryKind.mkdir, checkMkdir));
-  add("txn", writeHandler(limited, kinds + EntryKind.txn, checkTxns(tree.rules)));
+  const { rules } = tree;
+  const withLimits = (write: Write, handler: Handler): Handler =>
+    withQuota(group, guard, manager, write, withSpaceCheck(group, hasSpace, write, rules, handler));
+  for (const write of Object.values(PLAIN_WRITES)) {
+    if (write.trees !== "users" || kinds === USERS.kinds) {
+      const target = write.stores === "nothing" ? observed : limited;
+      const handler = writeHandler(target, kinds + write.kind, write, rules);
+      const checked = guarded(guard, write.access, rules, withLimits(write, handler));
+      const isTxn = write === PLAIN_WRITES.txn;
+      table.on(commandOf(write.command), isTxn ? sizeFirst(group, checked) : checked);
+    }
+  }
+  const lease = leaseHandler(limited, tree, kinds + LEASE_WRITE.kind, guard);
+  table.on(commandOf(LEASE_WRITE.command), withLimits(LEASE_WRITE, lease));
   if (kinds === USERS.kinds) {
     table.on(KvCommand.joinedPuts, joinedPutsHandler(limited, tree, manager, resolved));
   }
-  add("get", (request, body, start, end) => get(group, tree, request, body, start, end));
-  add("batchGet", (request, body, start, end) => {
+  const addRead = (command: number, access: Access, handler: Handler): void => {
+    table.on(commandOf(command), guarded(guard, access, rules, handler, true));
+  };
+  addRead(KvCommand.get, ACCESS.get, (request, body, start, end) =>
+    get(group, tree, request, body, start, end),
+  );
+  addRead(KvCommand.batchGet, ACCESS.batchGet, (request, body, start, end) => {
     const rejection = checkBatchGet(body, start, end);
     if (rejection !== 0) {
       rejectRequest(request, rejection);
@@ -179,7 +167,7 @@ function addTreeCommands(
     const hasLeases = hasFlag(flags, FLAG_LEASES);
     serve(group, flags, new WaitingBatchGet(request, tree, own, hasLeases, resolved));
   });
-  add("list", (request, body, start, end) => {
+  addRead(KvCommand.list, ACCESS.list, (request, body, start, end) => {
     const fields = readList(body, start, end);
     if (typeof fields === "number") {
       rejectRequest(request, fields);
@@ -187,19 +175,19 @@ function addTreeCommands(
     }
     serve(group, body[start] as number, new WaitingList(request, tree, fields, resolved));
   });
-  table.on(
-    commandOf(KvCommand.range),
-    guarded(guard, allowsRange, tree.rules, rangeHandler(group, tree, resolved), true),
-  );
-  const lease = leaseHandler(limited, tree, kinds + EntryKind.lease, guard);
-  table.on(commandOf(KvCommand.lease), withSpaceCheck(group, hasSpace, "lease", tree.rules, lease));
+  addRead(KvCommand.range, allowsRange, rangeHandler(group, tree, resolved));
   addWatchCommand(table, commandOf(KvCommand.watch), group, tree, resolved);
 }
 
 /** Validates the request body and proposes it unchanged as the entry's payload. */
-function writeHandler(group: GroupHandle, entryKind: number, check: Check): Handler {
+function writeHandler(
+  group: GroupHandle,
+  entryKind: number,
+  { check }: PlainWrite,
+  rules: KeyRules,
+): Handler {
   return (request: IncomingRequest, body: Buffer, start: number, end: number) => {
-    const rejection = check(body, start, end);
+    const rejection = check(body, start, end, rules);
     if (rejection === 0) {
       group.propose(entryKind, body, start, end, new WriteProposal(request));
     } else {
@@ -271,24 +259,6 @@ function serve(group: GroupHandle, flags: number, waiter: ReadWaiter): void {
 
 function hasFlag(flags: number, flag: number): boolean {
   return (flags & flag) !== 0;
-}
-
-function checkTxns(rules: KeyRules): Check {
-  return (body, start, end) => {
-    const txns = readTxns(body, start, end, rules);
-    return typeof txns === "number" ? txns : 0;
-  };
-}
-
-function checkCompact(_body: Buffer, start: number, end: number): Rejection | 0 {
-  return end - start === 8 ? 0 : Rejection.requestMalformed;
-}
-
-/** Requires write permission on all keys. */
-const allowsAll: Access = (guard, request) => guard.allows(request, "write", "", true);
-
-function checkBatchPut(body: Buffer, start: number, end: number): Rejection | 0 {
-  return new BatchPutWalk(body, start, end).check();
 }
 
 /** Adds the command that opens a stream of watches on `tree`. */

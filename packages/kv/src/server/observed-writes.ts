@@ -1,14 +1,9 @@
 // Hot path with an observer: per write. Nothing is allocated for a put outside the observed prefix.
 import type { Proposal, RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
-import { DIRECTORY_KINDS, EntryKind } from "../command/numbers.ts";
-import { readTxns, type TxnFields } from "../command/txn/txn-fields.ts";
 import { DeleteFlag, OperationKind } from "../command/txn/txn-numbers.ts";
 import { decodeTxns, type TxnResult } from "../command/txn/txn-response.ts";
-import { BatchPutWalk } from "../command/write/batch-put.ts";
-import { readCas } from "../command/write/cas.ts";
-import { deleteKeyStart, isRecursiveDelete } from "../command/write/delete.ts";
+import type { BatchPutWalk } from "../command/write/batch-put.ts";
 import type { KvResult } from "../state-machine.ts";
 import { keyStart, keyText, readKey, type ByteKey } from "../store/byte-key.ts";
 import { Scope } from "../store/query/selection.ts";
@@ -16,6 +11,7 @@ import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { ProposalFilter } from "./proposal-filter.ts";
 import { commonPrefix } from "./txn-access.ts";
+import { writeOf, type TxnWrite, type Write, type WriteVisitor } from "./write-commands.ts";
 
 /** One write of a request. */
 export interface ObservedWrite {
@@ -66,8 +62,7 @@ class ObservedGroup extends ProposalFilter {
 
   propose(kind: number, body: Buffer, start: number, end: number, proposal: RequestProposal): void {
     const { request } = proposal;
-    const found =
-      request === undefined ? null : this.#finder.find(kind % DIRECTORY_KINDS, body, start, end);
+    const found = request === undefined ? null : this.#finder.find(kind, body, start, end);
     const onOutcome =
       found === null || this.isRetry()
         ? null
@@ -91,7 +86,7 @@ interface Found extends ObservedWrite {
   readonly branch?: readonly [txn: number, isSuccess: boolean];
 }
 
-class WriteFinder {
+class WriteFinder implements WriteVisitor {
   readonly #tree: Tree;
   readonly #prefix: string;
   #found: Found[] | null = null;
@@ -104,36 +99,11 @@ class WriteFinder {
   /** The request has been validated. Returns null if it has no observed write. */
   find(kind: number, body: Buffer, start: number, end: number): readonly Found[] | null {
     this.#found = null;
-    if (kind === EntryKind.put) {
-      const keyEnd = keyFieldEnd(body, start, end);
-      this.#put(body, start + KEY_LENGTH_BYTES, keyEnd, keyEnd, end);
-    } else if (kind === EntryKind.batchPut) {
-      for (const walk = new BatchPutWalk(body, start, end); walk.next();) {
-        this.#put(body, walk.keyStart, walk.keyEnd, walk.valueStart, walk.valueEnd);
-      }
-    } else if (kind === EntryKind.cas) {
-      const fields = readCas(body, start, end);
-      if (typeof fields !== "number") {
-        this.#put(body, fields.keyStart, fields.keyEnd, fields.expectedEnd, end);
-      }
-    } else if (kind === EntryKind.delete) {
-      const key = readKey(body, deleteKeyStart(body, start, end), end);
-      this.#add(key, { kind: isRecursiveDelete(body, start) ? "delete below" : "delete" });
-    } else if (kind === EntryKind.txn) {
-      this.#txns(body, start, end);
-    }
+    (writeOf(kind) as Write).visit(this, body, start, end, this.#tree.rules);
     return this.#found;
   }
 
-  #txns(body: Buffer, start: number, end: number): void {
-    const txns = readTxns(body, start, end, this.#tree.rules);
-    (typeof txns === "number" ? [] : txns).forEach(({ success, failure }, at) => {
-      this.#operations(body, success, [at, true]);
-      this.#operations(body, failure, [at, false]);
-    });
-  }
-
-  #put(
+  put(
     body: Buffer,
     fieldStart: number,
     keyEnd: number,
@@ -153,28 +123,34 @@ class WriteFinder {
     });
   }
 
-  #operations(
-    body: Buffer,
-    operations: TxnFields["success"],
-    branch: NonNullable<Found["branch"]>,
-  ): void {
-    for (const each of operations) {
-      if (each.kind === OperationKind.txn) {
-        this.#operations(body, [...each.txn.success, ...each.txn.failure], branch);
-      } else if (each.kind === OperationKind.put && each.key.startsWith(this.#prefix)) {
-        this.#add(each.key, {
-          kind: "put",
-          value: body.subarray(each.value.start, each.value.end),
-          branch,
-        });
-      } else if (each.kind === OperationKind.delete) {
-        const { scope, key, end } = each.selection;
-        const isBelow = scope !== Scope.key || (each.flags & DeleteFlag.recursive) !== 0;
-        const kind = scope >= Scope.prefix ? "delete prefix" : isBelow ? "delete below" : "delete";
-        this.#add(scope === Scope.range ? commonPrefix(key, end) : key, { kind, branch });
-      }
+  batch(body: Buffer, walk: BatchPutWalk): void {
+    while (walk.next()) {
+      this.put(body, walk.keyStart, walk.keyEnd, walk.valueStart, walk.valueEnd);
     }
   }
+
+  mkdir(): void {}
+
+  delete(body: Buffer, from: number, to: number, isRecursive: boolean): void {
+    this.#add(readKey(body, from, to), { kind: isRecursive ? "delete below" : "delete" });
+  }
+
+  operation(write: TxnWrite, body: Buffer, txn: number, isSuccess: boolean): void {
+    if (write.kind === OperationKind.put && write.key.startsWith(this.#prefix)) {
+      const value = body.subarray(write.value.start, write.value.end);
+      this.#add(write.key, { kind: "put", value, branch: [txn, isSuccess] });
+    } else if (write.kind === OperationKind.delete) {
+      const { scope, key, end } = write.selection;
+      const isBelow = scope !== Scope.key || (write.flags & DeleteFlag.recursive) !== 0;
+      const kind = isBelow ? "delete below" : "delete";
+      this.#add(scope === Scope.range ? commonPrefix(key, end) : key, {
+        kind: scope >= Scope.prefix ? "delete prefix" : kind,
+        branch: [txn, isSuccess],
+      });
+    }
+  }
+
+  grantLease(): void {}
 
   #add(key: ByteKey, write: Omit<Found, "key">): void {
     const start = write.kind === "delete below" && key !== "" ? `${key}/` : key;
@@ -212,9 +188,8 @@ function isApplied(result: KvResult, found: readonly Found[]): boolean {
         (txns[at] as Partial<TxnResult> | undefined)?.isSuccess === isSuccess,
     );
   }
-  return typeof result === "number"
-    ? result >= 0
-    : "isSwapped" in result
-      ? result.isSwapped
-      : result.some((each) => each >= 0);
+  if (typeof result === "number") {
+    return result >= 0;
+  }
+  return "isSwapped" in result ? result.isSwapped : result.some((each) => each >= 0);
 }

@@ -1,12 +1,7 @@
 // Hot path: per write. Bench: bench/handlers.bench.ts. No closures, no promises.
 import { RaftError, type Proposal } from "@dt/raft";
-import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
-import { LeaseAction } from "../command/lease.ts";
-import { EntryKind } from "../command/numbers.ts";
-import { readTxns, type TxnFields } from "../command/txn/txn-fields.ts";
 import { OperationKind } from "../command/txn/txn-numbers.ts";
-import { BatchPutWalk } from "../command/write/batch-put.ts";
-import { readCas } from "../command/write/cas.ts";
+import type { BatchPutWalk } from "../command/write/batch-put.ts";
 import { Rejection } from "../rejection.ts";
 import type { KvResult } from "../state-machine.ts";
 import { SLASH } from "../store/byte-key.ts";
@@ -17,6 +12,7 @@ import { Growth, growthOf } from "./growth.ts";
 import type { RequestProposal } from "./observed-writes.ts";
 import { ProposalFilter } from "./proposal-filter.ts";
 import { treeMemory } from "./tree-memory.ts";
+import { writeOf, type TxnWrite, type Write, type WriteVisitor } from "./write-commands.ts";
 
 /** The minimum time between two searches for stopped groups. */
 const SWEEP_MS = 100;
@@ -27,18 +23,15 @@ const SMALL_WRITE_SHARE = 1 / 16;
 const SMALL_WRITE_BYTES = 16 << 10;
 
 /**
- * Returns a handle whose `propose` enforces the size limits: `maxTreeBytes` for this tree, and `treeMemory` for all of
+ * A handle whose `propose` enforces the size limits: `maxTreeBytes` for this tree, and `treeMemory` for all of
  * them. The limits depend on the node, so the leader checks them before it proposes, and replicas never do.
  */
-export function withSizeLimit(group: GroupHandle, tree: Tree, maxTreeBytes: number): GroupHandle {
-  return new SizeLimit(group, tree, maxTreeBytes);
-}
-
-class SizeLimit extends ProposalFilter {
+export class SizeLimit extends ProposalFilter {
   /** The most that this tree's proposed writes can add. */
   proposedBytes = 0;
   readonly #tree: Tree;
   readonly #maxBytes: number;
+  readonly #overhead: Overhead;
   #sweptMs = -Infinity;
   /** The smallest size of the tree since it became full. It may be far above a limit that was lowered. */
   #fullBytes = Infinity;
@@ -47,6 +40,7 @@ class SizeLimit extends ProposalFilter {
     super(group);
     this.#tree = tree;
     this.#maxBytes = maxBytes;
+    this.#overhead = new Overhead(tree);
   }
 
   propose(
@@ -58,7 +52,7 @@ class SizeLimit extends ProposalFilter {
   ): void {
     const { group } = this;
     const isOversized = end - start > (group.options?.maxEntryBytes ?? Infinity);
-    const heapBytes = isOversized ? 0 : maxOverhead(this.#tree, kind, body, start, end);
+    const heapBytes = isOversized ? 0 : this.#overhead.of(writeOf(kind) as Write, body, start, end);
     if (heapBytes === 0) {
       group.propose(kind, body, start, end, proposal);
       return;
@@ -103,7 +97,7 @@ class SizeLimit extends ProposalFilter {
     const tree = this.#tree;
     this.#fullBytes = Math.min(this.#fullBytes, tree.bytes);
     const leftBytes = this.#fullBytes + LEASE_ALLOWANCE_BYTES - tree.bytes - this.proposedBytes;
-    const growth = growthOf(tree, kind, body, start, end);
+    const growth = growthOf(tree, writeOf(kind) as Write, body, start, end);
     if (growth === Growth.none) {
       this.group.propose(kind, body, start, end, proposal);
     } else if (growth === Growth.leases && bytes <= leftBytes) {
@@ -158,63 +152,61 @@ class GrowingProposal implements Proposal<KvResult> {
   }
 }
 
-/** Returns the most memory that a valid entry can add beyond its own size, or 0 if it stores nothing. */
-function maxOverhead(tree: Tree, kind: number, body: Buffer, start: number, end: number): number {
-  switch (kind) {
-    case EntryKind.put:
-      return pathBytes(tree, body, start + KEY_LENGTH_BYTES, keyFieldEnd(body, start, end));
-    case EntryKind.mkdir:
-      return DIRECTORY_BYTES + pathBytes(tree, body, start, end);
-    case EntryKind.cas: {
-      const fields = readCas(body, start, end);
-      return typeof fields === "number" ? 0 : pathBytes(tree, body, fields.keyStart, fields.keyEnd);
-    }
-    case EntryKind.batchPut:
-      return batchBytes(tree, body, start, end);
-    case EntryKind.txn: {
-      const txns = readTxns(body, start, end, tree.rules);
-      return typeof txns === "number" ? 0 : txns.reduce((sum, txn) => sum + txnBytes(tree, txn), 0);
-    }
-    case EntryKind.lease:
-      return body[start] === LeaseAction.grant ? LEASE_OBJECT_BYTES : 0;
-    default:
-      return 0;
-  }
-}
+class Overhead implements WriteVisitor {
+  readonly #tree: Tree;
+  #bytes = 0;
 
-/** Counts the directories that a key shares with the previous one only once. */
-function batchBytes(tree: Tree, body: Buffer, start: number, end: number): number {
-  const walk = new BatchPutWalk(body, start, end);
-  const words = new DataView(body.buffer, body.byteOffset, end);
-  let bytes = 0;
-  for (let previous = 0, previousEnd = 0; walk.next();) {
-    const { keyStart, keyEnd } = walk;
-    let at = keyStart;
-    const limit = Math.min(keyEnd, keyStart + previousEnd - previous);
-    const back = keyStart - previous;
-    while (at + 4 <= limit && words.getInt32(at, true) === words.getInt32(at - back, true)) {
-      at += 4;
-    }
-    while (at < limit && body[at] === body[at - back]) {
-      at++;
-    }
-    bytes += pathBytes(tree, body, at, keyEnd);
-    previous = keyStart;
-    previousEnd = keyEnd;
+  constructor(tree: Tree) {
+    this.#tree = tree;
   }
-  return bytes;
-}
 
-function txnBytes(tree: Tree, { success, failure }: TxnFields): number {
-  let bytes = 0;
-  for (const operation of [...success, ...failure]) {
-    if (operation.kind === OperationKind.put || operation.kind === OperationKind.mkdir) {
-      bytes += DIRECTORY_BYTES * (tree.rules.hasDirectories ? operation.key.split("/").length : 1);
-    } else if (operation.kind === OperationKind.txn) {
-      bytes += txnBytes(tree, operation.txn);
+  /** Returns the most memory that a valid entry can add beyond its own size, or 0 if it stores nothing. */
+  of(write: Write, body: Buffer, start: number, end: number): number {
+    this.#bytes = 0;
+    write.visit(this, body, start, end, this.#tree.rules);
+    return this.#bytes;
+  }
+
+  put(body: Buffer, from: number, to: number): void {
+    this.#bytes += pathBytes(this.#tree, body, from, to);
+  }
+
+  /** Counts the directories that a key shares with the previous one only once. */
+  batch(body: Buffer, walk: BatchPutWalk): void {
+    const words = new DataView(body.buffer, body.byteOffset, body.length);
+    for (let previous = 0, previousEnd = 0; walk.next();) {
+      const { keyStart, keyEnd } = walk;
+      let at = keyStart;
+      const limit = Math.min(keyEnd, keyStart + previousEnd - previous);
+      const back = keyStart - previous;
+      while (at + 4 <= limit && words.getInt32(at, true) === words.getInt32(at - back, true)) {
+        at += 4;
+      }
+      while (at < limit && body[at] === body[at - back]) {
+        at++;
+      }
+      this.put(body, at, keyEnd);
+      previous = keyStart;
+      previousEnd = keyEnd;
     }
   }
-  return bytes;
+
+  mkdir(body: Buffer, from: number, to: number): void {
+    this.#bytes += DIRECTORY_BYTES + pathBytes(this.#tree, body, from, to);
+  }
+
+  delete(): void {}
+
+  operation(operation: TxnWrite): void {
+    if (operation.kind !== OperationKind.delete) {
+      const depth = this.#tree.rules.hasDirectories ? operation.key.split("/").length : 1;
+      this.#bytes += DIRECTORY_BYTES * depth;
+    }
+  }
+
+  grantLease(): void {
+    this.#bytes += LEASE_OBJECT_BYTES;
+  }
 }
 
 /** The overhead of a value with the key body[start, end), if none of its parents exists. */
