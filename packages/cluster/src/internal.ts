@@ -86,7 +86,7 @@ export { TimeLimit, within } from "./time-limit.ts";
 export { forgetWitnesses, isWitnessEntry } from "./witness/witness-entry.ts";
 export { LABEL, labelsOf } from "./zones/labels.ts";
 export { mayBeAudited } from "./audit/audit-events.ts";
-export { AUDIT_ACTIONS, readAudit } from "./audit/audit-record.ts";
+export { AUDIT_ACTIONS, readAudit, type AuditEvent } from "./audit/audit-record.ts";
 export { recordReveal } from "./audit/reveal-command.ts";
 export {
   planClusterRecovery,

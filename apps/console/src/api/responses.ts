@@ -553,8 +553,18 @@ export interface Audit {
   readonly actions: readonly string[];
   readonly records: readonly (Readonly<
     Record<"user" | "address" | "action" | "target" | "detail" | "outcome", string>
-  > & { readonly timeMs: number })[];
+  > & { readonly timeMs: number; readonly fields?: AuditFields })[];
   readonly hasMore: boolean;
+}
+
+/** See `AuditFields` in @dt/cluster. */
+export interface AuditFields {
+  readonly name?: string;
+  readonly operation?: string;
+  readonly release?: number;
+  readonly rules?: readonly object[];
+  readonly wave?: number;
+  readonly notes?: readonly string[];
 }
 
 /** See `ServiceStatus` in @dt/service. */

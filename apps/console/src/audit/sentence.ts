@@ -1,4 +1,4 @@
-import type { Audit, Target } from "../api/responses.ts";
+import type { Audit, AuditFields, Target } from "../api/responses.ts";
 import { targetText } from "../config/releases.ts";
 import { durationText } from "../ui/count-text.ts";
 
@@ -24,6 +24,9 @@ const VERBS: Readonly<Record<string, string>> = {
   recover: "Recovered the cluster",
   backup: "Saved a backup from",
   trim: "Trimmed the topic",
+  queue: "Configured a queue of",
+  schedule: "Changed a schedule of",
+  "delete-jobs": "Deleted jobs in",
   "delete-offsets": "Deleted the offsets of",
 };
 
@@ -39,53 +42,64 @@ const LIST = new Intl.ListFormat("en-GB");
 
 /** Describes a record as its subject, with the words before and after it. */
 export function sentenceOf(record: AuditRecord): readonly [string, string, string] {
-  const { action, target } = record;
-  const [verb, detail] = split(record);
-  const isRelease = /^release \d/u.test(detail);
-  // A detail has JSON objects, with text between them.
-  const words = detail.replaceAll(/\{".*?\}(?=$|; | \{")|\{\}/gu, (json) => {
-    try {
-      return isRelease ? targetText(JSON.parse(json) as Target) : wordsOf(JSON.parse(json));
-    } catch {
-      // A long detail is cut.
-      return json;
-    }
-  });
-  const after =
-    words === "" ? "." : `${action === "rollback" && isRelease ? " to" : ":"} ${words}.`;
+  try {
+    return describe(record, record.fields ?? { notes: [record.detail] });
+  } catch {
+    // The fields hold what a client wrote, which may have any shape.
+    return describe(record, { notes: [record.detail] });
+  }
+}
+
+function describe(
+  { action, target }: AuditRecord,
+  fields: AuditFields,
+): readonly [string, string, string] {
+  const verb = verbOf(action, fields);
+  const words = [...releaseTexts(fields), ...(fields.notes ?? []).map(noteText)].join("; ");
+  const after = words === "" ? "." : `${action === "rollback" ? " to" : ":"} ${words}.`;
   if (action !== "permissions") {
     return [verb, target, after];
   }
-  if (target === "switch" && /^(?:not )?on$/u.test(words)) {
+  if (target === "switch" && (words === "on" || words === "not on")) {
     return ["Switched the", "permission checks", words === "on" ? " on." : " off."];
   }
   const [, kind, name = target] = /^(user|role)s\/(.+)$/su.exec(target) ?? [];
   return [kind === undefined ? verb : `Changed the ${kind}`, name, after];
 }
 
-/** Returns the words before the target, and the part of the detail that they do not cover. */
-function split({ action, detail }: AuditRecord): readonly [string, string] {
-  if (action === "queue") {
-    const [, name = "", settings = detail] = /^(.*?) (\{".*)$/su.exec(detail) ?? [];
-    return [`Configured the queue ${name} of`, settings];
+function verbOf(action: string, { name, operation = "" }: AuditFields): string {
+  if (name !== undefined) {
+    return action === "queue"
+      ? `Configured the queue ${name} of`
+      : `${SCHEDULE_VERBS[operation] ?? "Changed"} the schedule ${name} of`;
   }
-  if (action === "schedule") {
-    const [, verb = "", name = "", rest = ""] =
-      /^(\w+) (.*?)(?:; (further .*))?$/su.exec(detail) ?? [];
-    return [`${SCHEDULE_VERBS[verb] ?? "Changed"} the schedule ${name} of`, rest];
+  if (operation !== "") {
+    return `${operation.charAt(0).toUpperCase()}${operation.slice(1)} in`;
   }
-  if (action === "delete-jobs") {
-    const [deed = "", rest = ""] = detail
-      .replace(/^aborted a/u, "canceled a running")
-      .split(/; (?=further )/u);
-    return [`${deed.charAt(0).toUpperCase()}${deed.slice(1)} in`, rest];
+  return Object.hasOwn(VERBS, action) ? (VERBS[action] as string) : action;
+}
+
+function releaseTexts({ release, rules = [], wave }: AuditFields): string[] {
+  const canaries = rules as readonly (Target & { readonly release: number })[];
+  // The percentage of a wave's rule is a hash threshold, not a share of the instances.
+  const waveRule = wave === undefined ? undefined : canaries.find((rule) => "percent" in rule);
+  return [
+    ...(release === undefined || release === canaries[0]?.release ? [] : [`release ${release}`]),
+    ...canaries.map(
+      (rule) =>
+        `release ${rule.release} ${rule === waveRule ? `in wave ${wave}` : `for ${targetText(rule)}`}`,
+    ),
+    ...(wave === undefined || waveRule !== undefined ? [] : [`wave ${wave}`]),
+  ];
+}
+
+function noteText(note: string): string {
+  try {
+    return note.startsWith("{") ? wordsOf(JSON.parse(note)) : note;
+  } catch {
+    // A long detail is cut.
+    return note;
   }
-  const verb = Object.hasOwn(VERBS, action) ? VERBS[action] : undefined;
-  const rest = detail
-    .replace(/^(release \d+); (?=\1 for )/u, "")
-    // The percentage of a wave's rule is a hash threshold, not a share of the instances.
-    .replace(/ for \{[^{}]*"percent"[^{}]*\}(.*); (wave \d+)$/u, " in $2$1");
-  return [verb ?? action, rest];
 }
 
 function wordsOf(value: unknown): string {
@@ -97,8 +111,8 @@ function wordsOf(value: unknown): string {
   }
   const { right, prefix, groupId } = value as Readonly<Record<string, unknown>>;
   if (typeof right === "string" && typeof prefix === "string") {
-    const space =
-      groupId === 0 ? "topics" : groupId === 1 ? "keys" : `keys of group ${wordsOf(groupId)}`;
+    const keys = groupId === 1 ? "keys" : `keys of group ${wordsOf(groupId)}`;
+    const space = groupId === 0 ? "topics" : keys;
     return prefix === "" ? `${right} on all ${space}` : `${right} on the ${space} below ${prefix}`;
   }
   return Object.entries(value).map(fieldText).filter(Boolean).join("; ");

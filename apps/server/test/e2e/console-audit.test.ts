@@ -101,7 +101,13 @@ test(
       ["rollback", "web", "release 1"],
       ["permissions", "switch", '{"isOn":false}'],
       ["permissions", "users/scram:ann", '{"roles":["dev"]}'],
-    ].map(([action, target, detail]) => ({
+      ["schedule", "mail", "pause daily"],
+      ["schedule", "mail", "any text", { operation: "pause", name: "daily; further on" }],
+      ["queue", "mail", "any text", { name: 'a {"b', notes: ['{"isPaused":true}'] }],
+      ["canary", "web", "any text", { rules: [{ release: 3, percent: 7.5 }], wave: 2 }],
+      ["canary", "web", "as stored", { rules: [{ release: 3, addresses: 5 }] }],
+    ].map(([action, target, detail, fields]) => ({
+      fields,
       action,
       target,
       detail,
@@ -119,6 +125,11 @@ test(
         "Rolled back web to release 1.",
         "Switched the permission checks off.",
         "Changed the user scram:ann: roles dev.",
+        "Changed a schedule of mail: pause daily.",
+        "Paused the schedule daily; further on of mail.",
+        'Configured the queue a {"b of mail: paused.',
+        "Changed the canary release of web: release 3 in wave 2.",
+        "Changed the canary release of web: as stored.",
       ]);
 
     const body = "<html><h1>502 Bad Gateway</h1></html>";

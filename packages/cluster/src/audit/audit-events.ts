@@ -69,13 +69,8 @@ function releaseEvent({ key, kind, value }: ObservedWrite): AuditEvent[] {
   if (part === "draft" || part === "instances") {
     return [];
   }
-  const action =
-    part === "current"
-      ? "delete"
-      : part === "releases" && rest === "policy"
-        ? "policy"
-        : "edit-release";
-  return [{ action, target, detail: "" }];
+  const edit = part === "releases" && rest === "policy" ? "policy" : "edit-release";
+  return [{ action: part === "current" ? "delete" : edit, target, detail: "" }];
 }
 
 function assignmentEvent(target: string, change: Readonly<Record<string, unknown>>): AuditEvent {
@@ -89,28 +84,28 @@ function assignmentEvent(target: string, change: Readonly<Record<string, unknown
     wave,
     release: rolled,
   } = isRecord(rollout) ? rollout : ({} as Record<string, unknown>);
-  const canaries = (Array.isArray(rules) ? rules : [])
-    .filter(isRecord)
-    .map(
-      ({ release: canary, ...selectors }) =>
-        `release ${JSON.stringify(canary)} for ${JSON.stringify(selectors)}`,
-    );
-  const steps = {
-    running: `wave ${JSON.stringify(wave)}`,
+  const canaries = (Array.isArray(rules) ? rules : []).filter(isRecord);
+  const hasRelease = isCount(number) && action !== "canary";
+  const endings = {
     done: "automatic, after the last wave",
     failed: `automatic, because release ${JSON.stringify(rolled)} failed in wave ${JSON.stringify(wave)}`,
   };
+  const notes = state === "done" || state === "failed" ? [endings[state]] : [];
   const parts = [
-    ...(isCount(number) && action !== "canary" ? [`release ${number}`] : []),
-    ...canaries,
-    ...Object.entries(steps).flatMap(([name, text]) => (name === state ? text : [])),
+    ...(hasRelease ? [`release ${number}`] : []),
+    ...canaries.map(
+      ({ release: canary, ...selectors }) =>
+        `release ${JSON.stringify(canary)} for ${JSON.stringify(selectors)}`,
+    ),
+    ...(state === "running" ? [`wave ${JSON.stringify(wave)}`] : notes),
   ];
-  return { action, target, detail: parts.join("; ") };
-}
-
-/** Whether the event ends a rollout. Several drivers may attempt that step, and all but one are rejected. */
-export function isAutomatic({ action, detail }: AuditEvent): boolean {
-  return (action === "rollback" || action === "promote") && detail.includes("; automatic, ");
+  const fields = {
+    ...(hasRelease && { release: number }),
+    ...(canaries.length > 0 && { rules: canaries }),
+    ...(state === "running" && isCount(wave) && { wave }),
+    ...(notes.length > 0 && { notes, isAutomatic: action === "rollback" || action === "promote" }),
+  };
+  return { action, target, detail: parts.join("; "), fields };
 }
 
 /** The events of one request to the cluster metadata. The groups of a topic count as part of it. */
@@ -139,8 +134,9 @@ export function metadataEvents(writes: readonly ObservedWrite[]): AuditEvent[] {
       groupDetails.add(value?.toString() ?? "deleted");
     }
   }
+  const notes = [...groupDetails];
   return events.length === 0 && groupIds.length > 0
-    ? [{ action: "groups", target: groupIds.join(","), detail: [...groupDetails].join(" ") }]
+    ? [{ action: "groups", target: groupIds.join(","), detail: notes.join(" "), fields: { notes } }]
     : distinct(events);
 }
 

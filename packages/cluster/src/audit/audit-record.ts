@@ -38,6 +38,25 @@ export interface AuditEvent {
   /** A namespace, a topic, or a part of the permissions or of the cluster. */
   readonly target: string;
   readonly detail: string;
+  /** Absent in the records of 0.4.0 and earlier, and if `detail` is cut. */
+  readonly fields?: AuditFields;
+}
+
+/** The contents of a detail that has several, for programs. */
+interface AuditFields {
+  /** The name of a queue or a schedule. */
+  readonly name?: string;
+  /** What was done to a schedule or to jobs. */
+  readonly operation?: string;
+  readonly release?: number;
+  /** The canary rules, as the client wrote them. */
+  readonly rules?: readonly object[];
+  /** The wave of a running rollout. */
+  readonly wave?: number;
+  /** The event ends a rollout. Several drivers may attempt that step, and all but one are rejected. */
+  readonly isAutomatic?: boolean;
+  /** The rest of the detail. Each item is a JSON object or plain text. */
+  readonly notes?: readonly string[];
 }
 
 /** One record of the audit trail. */

@@ -26,7 +26,7 @@ import type { AuthIdentity, IncomingRequest, PeerInfo } from "@dt/rpc";
 import { nameOf } from "../acl/acl-guard.ts";
 import type { LeaderTasks } from "../node/leader-tasks.ts";
 import { onBehalfOf } from "../node/node-client.ts";
-import { isAutomatic, metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
+import { metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
 import { AUDIT, type AuditEvent, auditKey, type AuditRecord } from "./audit-record.ts";
 
 const MAX_RECORDS = 100_000;
@@ -110,14 +110,15 @@ export class AuditTrail {
       return rejection;
     }
     return (isApplied) => {
-      if (isApplied === false && events.every(isAutomatic)) {
+      if (isApplied === false && events.every(({ fields }) => fields?.isAutomatic === true)) {
         this.#propose(
           Array.from(records.keys(), (key) => ({ op: "delete", key })),
           this.#logFailure,
         );
         return;
       }
-      const outcome = isApplied === null ? "unknown" : isApplied ? "ok" : "rejected";
+      const known = isApplied === true ? "ok" : "rejected";
+      const outcome = isApplied === null ? "unknown" : known;
       records.forEach((record) => logger.info({ ...record, outcome }, "audit record"));
       if (isApplied !== null) {
         this.#store(records, outcome, this.#logFailure);
@@ -211,20 +212,29 @@ export class AuditTrail {
   ): Map<string, Omit<AuditRecord, "outcome">> {
     const { group } = this.#parts;
     const [extra, ...rest] = events.slice(MAX_EVENTS);
-    const kept = [
+    const kept: AuditEvent[] = [
       ...events.slice(0, MAX_EVENTS),
-      ...(extra === undefined ? [] : [{ ...extra, detail: `and ${rest.length} more targets` }]),
+      ...(extra === undefined
+        ? []
+        : [
+            {
+              action: extra.action,
+              target: extra.target,
+              detail: `and ${rest.length} more targets`,
+            },
+          ]),
     ];
     const timeMs = group.timeMs();
     const prefix = `${auditKey(timeMs)}-${group.status().term}`;
     return new Map(
-      kept.map(({ action, target, detail }) => {
+      kept.map(({ action, target, detail, fields }) => {
         if (++this.#sequence % TRIM_RECORDS === 0) {
           setImmediate(() => this.trim());
         }
         const texts = {
           target: target.slice(0, MAX_TEXT_LENGTH),
           detail: detail.slice(0, MAX_TEXT_LENGTH),
+          ...(fields !== undefined && detail.length <= MAX_TEXT_LENGTH && { fields }),
         };
         return [
           `${prefix}-${String(this.#sequence).padStart(9, "0")}`,

@@ -126,7 +126,7 @@ export class AuditedCommands {
       this.#series.clear();
       this.#periodEndMs = nowMs + PERIOD_MS;
     }
-    const { user, action, target, detail } = report;
+    const { user, action, target, detail, fields } = report;
     const name = JSON.stringify([user, action, target]);
     const last = this.#series.get(name) ?? { count: 0, detail, lastMs: -Infinity };
     if (last.count === MAX_RECORDS || (last.detail === detail && nowMs - last.lastMs < REPEAT_MS)) {
@@ -134,9 +134,16 @@ export class AuditedCommands {
     }
     const count = last.count + 1;
     this.#series.set(name, { count, detail, lastMs: nowMs });
-    return count < MAX_RECORDS
-      ? report
-      : { ...report, detail: `${detail}; further ones within 10 minutes are not recorded` };
+    if (count < MAX_RECORDS) {
+      return report;
+    }
+    const note = "further ones within 10 minutes are not recorded";
+    const notes = [...(fields?.notes ?? []), note];
+    return {
+      ...report,
+      detail: `${detail}; ${note}`,
+      ...(fields && { fields: { ...fields, notes } }),
+    };
   }
 }
 

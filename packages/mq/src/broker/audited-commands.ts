@@ -1,5 +1,6 @@
 // The queue's commands that the audit trail records. A record names queues, groups and schedules, and never a message or a job's id.
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
+import type { AuditEvent } from "@dt/cluster/internal";
 import { isRecord } from "@dt/codec/internal";
 import type { CommandTable } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
@@ -12,40 +13,40 @@ const OFFSET_BYTES = 8;
 /** Far above a valid request, so that no large body is parsed. */
 const MAX_JSON_BYTES = 2 << 20;
 
+type Change = Omit<AuditEvent, "target">;
+
+function deletion(detail: string, operation: string = detail): Change {
+  return { action: "delete-jobs", detail, fields: { operation } };
+}
+
 /** Equal on all partitions of a topic except for a trim, so that a node records an action on a queue once. */
 export function auditPartition(
   { audited }: OpenNode,
   table: CommandTable,
   topics: LocalTopics,
 ): void {
-  const add = (
-    command: number,
-    describe: (
-      body: Buffer,
-      groupId: number,
-    ) => readonly ["trim" | "queue" | "delete-jobs", string] | null,
-  ): void =>
+  const add = (command: number, describe: (body: Buffer, groupId: number) => Change | null): void =>
     audited.add(table, command, ({ groupId }, body) => {
       const found = describe(body, groupId);
-      return found === null
-        ? null
-        : { action: found[0], target: topics.nameOf(groupId), detail: found[1] };
+      return found === null ? null : { ...found, target: topics.nameOf(groupId) };
     });
   add(MqCommand.trim, (body, groupId) => {
     const partition = topics.find(topics.nameOf(groupId))?.groupIds.indexOf(groupId);
     return body.length === OFFSET_BYTES
-      ? ["trim", `partition ${partition} before offset ${decodeOffset(body, 0, body.length)}`]
+      ? {
+          action: "trim",
+          detail: `partition ${partition} before offset ${decodeOffset(body, 0, body.length)}`,
+        }
       : null;
   });
-  add(MqCommand.deleteQueue, (body) => ["delete-jobs", `deleted the queue ${body.toString()}`]);
-  add(MqCommand.cancelJob, (body) => [
-    "delete-jobs",
-    `canceled a job of ${readJobRequest(body, 0, body.length)?.queue}`,
-  ]);
+  add(MqCommand.deleteQueue, (body) => deletion(`deleted the queue ${body.toString()}`));
+  add(MqCommand.cancelJob, (body) =>
+    deletion(`canceled a job of ${readJobRequest(body, 0, body.length)?.queue}`),
+  );
   add(MqCommand.removeLetters, (body) => {
     const offsets = readLetters(body, 0, body.length) ?? [];
     const which = offsets.length === 1 ? `the dead job at offset ${offsets[0]}` : "dead jobs";
-    return offsets.length === 0 ? null : ["delete-jobs", `removed ${which}`];
+    return offsets.length === 0 ? null : deletion(`removed ${which}`);
   });
   for (const command of [MqCommand.changeJobs, MqCommand.manageQueue]) {
     add(command, (body) => {
@@ -53,19 +54,22 @@ export function auditPartition(
       if (request?.op === "configure") {
         const { partition: _, partitions: __, ...settings } = request.settings;
         const isRead = Object.keys(settings).length === 0;
-        return isRead ? null : ["queue", `${request.queue} ${JSON.stringify(settings)}`];
+        const [name, json] = [request.queue, JSON.stringify(settings)];
+        const fields = { name, notes: [json] };
+        return isRead ? null : { action: "queue", detail: `${name} ${json}`, fields };
       }
-      if (request?.op === "cancel" || request?.op === "cancelAhead") {
-        return [
-          "delete-jobs",
-          `${request.op === "cancel" ? "aborted" : "canceled"} a job of ${request.queue}`,
-        ];
+      if (request?.op === "cancel") {
+        const job = `job of ${request.queue}`;
+        return deletion(`aborted a ${job}`, `canceled a running ${job}`);
+      }
+      if (request?.op === "cancelAhead") {
+        return deletion(`canceled a job of ${request.queue}`);
       }
       if (request?.op === "drain") {
-        return ["delete-jobs", `drained the ${request.states.join(", ")} jobs of ${request.queue}`];
+        return deletion(`drained the ${request.states.join(", ")} jobs of ${request.queue}`);
       }
       return request?.op === "remove"
-        ? ["delete-jobs", `removed the job at offset ${request.offset} of ${request.queue}`]
+        ? deletion(`removed the job at offset ${request.offset} of ${request.queue}`)
         : null;
     });
   }
@@ -87,10 +91,11 @@ export function auditCoordinator({ audited }: OpenNode, table: CommandTable): vo
 export function auditSchedules({ audited, raft }: OpenNode): void {
   audited.add(raft.commands(CONFIG_GROUP_ID), MqCommand.schedules, (_, body) => {
     const text = textsOf(body);
-    const action = text("action");
-    return action === "list"
+    const fields = { operation: text("action"), name: text("name") };
+    const detail = `${fields.operation} ${fields.name}`;
+    return fields.operation === "list"
       ? null
-      : { action: "schedule", target: text("topic"), detail: `${action} ${text("name")}` };
+      : { action: "schedule", target: text("topic"), detail, fields };
   });
 }
 
