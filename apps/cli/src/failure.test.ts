@@ -40,8 +40,15 @@ describe("a failed call", () => {
     expect(lines(rejection(Status.internal, "SOMETHING_NEW"), NOBODY)).toEqual([
       "SOMETHING_NEW: because",
       "leader: none; 0 of 2 nodes respond: DT_RPC_CONNECT (addresses from DT_ENDPOINTS)",
-      "the write may have been applied: read the key before you retry (dt kv get KEY)",
+      "the write may have been applied: check its effect before you retry",
     ]);
+  });
+
+  it("advises reading the key after an unknown outcome of dt kv", () => {
+    const error = rejection(Status.internal, "SOMETHING_NEW");
+    expect(describeFailure(error, null, true).text).toContain(
+      "read the key before you retry (dt kv get KEY)",
+    );
   });
 
   it("points to the group when the cluster itself has a leader", () => {

@@ -20,8 +20,12 @@ export interface Failure {
   readonly text: string;
 }
 
-/** Formats an error for the user: the code, the current leader, and a hint. `advice` replaces the default hint. */
-export function describeFailure(error: unknown, advice: string | null = null): Failure {
+/** Formats an error for the user: the code, the current leader, and a hint. `advice` replaces the default hint. `isKv` is set for `dt kv`. */
+export function describeFailure(
+  error: unknown,
+  advice: string | null = null,
+  isKv: boolean = false,
+): Failure {
   const own = error instanceof ServerError ? asCliError(error) : null;
   if (own !== null) {
     return describeFailure(own);
@@ -36,10 +40,11 @@ export function describeFailure(error: unknown, advice: string | null = null): F
       isOfService ? undefined : describeView(view, from),
       isRead,
       advice ?? (isOneGroup ? UNAVAILABLE_ADVICE : null),
+      isKv,
     );
   }
   if (isCallError(error)) {
-    return describeCall(error, undefined, false, advice);
+    return describeCall(error, undefined, false, advice, isKv);
   }
   if (error instanceof MethodError) {
     const data = error.data === undefined ? undefined : `data: ${JSON.stringify(error.data)}`;
@@ -90,18 +95,18 @@ function isLocal(error: unknown): error is ServerError | LogError | SnapshotErro
 /** `cluster` describes the leader immediately after the call, if known. */
 function describeCall(
   error: unknown,
-  cluster?: string,
-  isRead: boolean = false,
-  known: string | null = null,
+  cluster: string | undefined,
+  isRead: boolean,
+  known: string | null,
+  isKv: boolean,
 ): Failure {
   const { code, message } = nameCall(error);
   const exitCode = exitOfCall(error, code, isRead);
   // A rejection by the store is a problem with the command, not with the cluster.
   const isRejection = error instanceof KvError && !error.mayHaveExecuted;
-  const advice =
-    exitCode === CliExit.outcomeUnknown
-      ? UNKNOWN_ADVICE
-      : (adviceOn(error) ?? (isRejection ? undefined : ADVICE_OF_CALLS));
+  const unknown = isKv ? UNKNOWN_KEY_ADVICE : UNKNOWN_ADVICE;
+  const usual = adviceOn(error) ?? (isRejection ? undefined : ADVICE_OF_CALLS);
+  const advice = exitCode === CliExit.outcomeUnknown ? unknown : usual;
   return { exitCode, text: join(message, cluster, known ?? advice) };
 }
 
@@ -218,7 +223,8 @@ const UNAVAILABLE: ReadonlySet<string> = new Set([
   "DT_RAFT_OUTCOME_UNKNOWN",
 ]);
 
-const UNKNOWN_ADVICE =
+const UNKNOWN_ADVICE = "the write may have been applied: check its effect before you retry";
+const UNKNOWN_KEY_ADVICE =
   "the write may have been applied: read the key before you retry (dt kv get KEY)";
 /** The config group has a leader, but the called group does not. */
 const UNAVAILABLE_ADVICE = "see which groups are unavailable, and why: dt cluster groups";

@@ -27,7 +27,7 @@ export async function main(
     if (isClosedPipe(error)) {
       return CliExit.ok;
     }
-    const { exitCode, text } = describeFailure(error, context.advice);
+    const { exitCode, text } = describeFailure(error, context.advice, argv[0] === "kv");
     const named = text.replaceAll(/(?<=dt config \w+ )NAMESPACE\b/gu, (placeholder) =>
       printable(context.namespace ?? placeholder),
     );
