@@ -1,6 +1,5 @@
 // Released names that users do not need. They keep working, and the API reference omits them.
 export { MonitorDefinition } from "./gen/monitor.ts";
-export { MONITOR_COMMANDS } from "./http/console/ask-nodes.ts";
 export { passwordIn, passwordLogin } from "./security/password-login.ts";
 export { nodeJson } from "./http/tree/node-json.ts";
 export { parseTxn, txnJson } from "./http/tree/txn-json.ts";
@@ -48,6 +47,7 @@ export {
   formatAddress,
   parseAddress,
   BACKUP_COMMANDS,
+  MONITOR_COMMANDS,
   BackupDefinition,
   type BackupEntries,
   type BackupHead,

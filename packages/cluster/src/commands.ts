@@ -1,6 +1,12 @@
-// Commands 64 to 95 are for administration, and `mayUse` decides who may send them. The cluster
-// metadata uses 72 to 79 and 84 to 87.
+// Commands 64 to 95 are for administration, and `mayUse` decides who may send them. All are taken: @dt/raft has 64 to 67
+// and 69, the cluster metadata has 72 to 79 and 84 to 87, and this file has the others. 192 to 255 are reserved for more.
 
+export const BACKUP_COMMANDS = { save: 68 } as const;
+export const WITNESS_COMMANDS = { ask: 90 } as const;
+export const DISCOVER_COMMAND = 91;
+export const ENDPOINT_COMMANDS = { find: 93 } as const;
+/** The command numbers of the monitor service, for `createClient`. Only nodes and administrators may call it. */
+export const MONITOR_COMMANDS = { metrics: 92, load: 94, look: 70, partitions: 71 } as const;
 export const REPORT_COMMANDS = { report: 88, drain: 89, takeOver: 95 } as const;
 export const REPLICA_COMMANDS = { digest: 83 } as const;
 /** Every client may send these. The service itself checks the caller. */

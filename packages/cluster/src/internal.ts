@@ -10,7 +10,6 @@ export { addPlacedGroups } from "./admin/add-placed-groups.ts";
 export { problemsOf } from "./admin/cluster-status.ts";
 export { sparesOf, sparesWith as toleranceOf } from "./admin/fault-tolerance.ts";
 export { askNodes, connectWithin, NO_GROUP, type NodeResponse } from "./admin/node-reports.ts";
-export { BACKUP_COMMANDS } from "./backup/backup-service.ts";
 export type { BackupWriter, SavedCluster } from "./backup/backup-writer.ts";
 export { formatMembers } from "./backup/history.ts";
 export { nameGroup } from "./backup/omissions.ts";
@@ -27,7 +26,13 @@ export { isTransient } from "./backup/source-node.ts";
 export { saveStopped, UNREADABLE_GROUP } from "./backup/stopped-cluster.ts";
 export type { WantedGroups } from "./backup/wanted-groups.ts";
 export { groupsIn, keepRestored, placeRestored, restoredValue } from "./backup/restored-groups.ts";
-export { REPORT_COMMANDS } from "./commands.ts";
+export {
+  BACKUP_COMMANDS,
+  DISCOVER_COMMAND,
+  ENDPOINT_COMMANDS,
+  MONITOR_COMMANDS,
+  REPORT_COMMANDS,
+} from "./commands.ts";
 export {
   describeDifference,
   ReplicaCheck,

@@ -1,16 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { errorCode, formatAddress } from "@dt/cluster/internal";
+import { errorCode, formatAddress, DISCOVER_COMMAND } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { RpcClient, RpcServer } from "@dt/rpc";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Security } from "../security/security.ts";
 
-/**
- * The administration command with which an initial member without data announces itself to another
- * one. Only a node without data responds. A serving node does not know the command.
- */
-const DISCOVER_COMMAND = 91;
 const UNKNOWN_COMMAND = "DT_RPC_UNKNOWN_COMMAND";
 
 const PAUSE_MS = 500;

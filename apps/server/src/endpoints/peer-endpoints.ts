@@ -1,10 +1,8 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { ENDPOINT_COMMANDS } from "@dt/cluster/internal";
 import type { Member, RaftClient } from "@dt/raft";
 import { addService, createClient, RpcError, Status, type CommandTable } from "@dt/rpc";
 import { EndpointsDefinition, type NodeEndpoints } from "../gen/endpoints.ts";
-
-/** An administration command, which cluster members may also send. */
-const ENDPOINT_COMMANDS = { find: 93 } as const;
 
 /** How long the peers' responses are cached. */
 const FRESH_MS = 2000;

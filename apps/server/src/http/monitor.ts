@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { MONITOR_COMMANDS } from "@dt/cluster/internal";
 import type { RaftServer, RaftServerDeps } from "@dt/raft";
 import { addService } from "@dt/rpc";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -10,7 +11,6 @@ import {
 } from "../gen/monitor.ts";
 import { negotiate, PLAIN_TEXT } from "../metrics/exposition.ts";
 import { NodeMetrics, type MetricSources } from "../metrics/node-metrics.ts";
-import { MONITOR_COMMANDS } from "./console/ask-nodes.ts";
 import type { LoadCopies } from "./console/load/load-copies.ts";
 import { MessageCount, type LoadHistory } from "./console/load/load-history.ts";
 import { OffsetHistory } from "./console/queue/offset-history.ts";

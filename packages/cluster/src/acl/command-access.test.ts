@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
-import { BACKUP_COMMANDS } from "../backup/backup-service.ts";
-import { REPORT_COMMANDS } from "../commands.ts";
+import { REPORT_COMMANDS, BACKUP_COMMANDS } from "../commands.ts";
 import { mayUse } from "./command-access.ts";
 
 const trusted = { members: new Set(["scram:node"]), admins: new Set(["scram:admin"]) };

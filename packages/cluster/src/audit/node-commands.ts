@@ -1,6 +1,5 @@
 import type { CommandTable } from "@dt/rpc";
-import { BACKUP_COMMANDS } from "../backup/backup-service.ts";
-import { REPORT_COMMANDS } from "../commands.ts";
+import { REPORT_COMMANDS, BACKUP_COMMANDS } from "../commands.ts";
 import { DrainRequest, TakeOverRequest } from "../gen/groups.ts";
 import type { AuditedCommands } from "./audited-commands.ts";
 

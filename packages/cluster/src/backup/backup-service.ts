@@ -13,10 +13,8 @@ import {
 import { LOG_START_ID } from "@dt/raft/internal";
 import type { FileSnapshotStore, Identity } from "@dt/raft-log-file";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import { BACKUP_COMMANDS } from "../commands.ts";
 import { BackupDefinition, type BackupPart, type SaveRequest } from "../gen/backup.ts";
-
-/** Administration commands: only nodes and administrators may send them. */
-export const BACKUP_COMMANDS = { save: 68 } as const;
 
 /** A read of entries that no retry can bring back fails with one of these. */
 const LOST_CODES = new Set<unknown>(["DT_LOG_CORRUPT", "DT_LOG_COMPACTED", "DT_RAFT_COMPACTED"]);

@@ -3,6 +3,7 @@ import type { RaftClient } from "@dt/raft";
 import { createClient, RpcError, Status, type Channel } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
 import { connectWithin } from "../admin/node-reports.ts";
+import { BACKUP_COMMANDS } from "../commands.ts";
 import { argumentError } from "../errors.ts";
 import {
   BackupDefinition,
@@ -11,7 +12,6 @@ import {
   type BackupPart,
 } from "../gen/backup.ts";
 import { within, type TimeLimit } from "../time-limit.ts";
-import { BACKUP_COMMANDS } from "./backup-service.ts";
 
 /** A snapshot or log entries. Read the content to its end before the next part. */
 export type SentPart = { readonly content: AsyncIterable<Buffer> } & (

@@ -8,6 +8,7 @@ import {
   type WitnessStore,
   type WitnessSwap,
 } from "@dt/raft";
+import { WITNESS_COMMANDS } from "../commands.ts";
 import {
   WitnessResponses,
   WitnessQuestions,
@@ -15,7 +16,7 @@ import {
   type WitnessQuestion,
 } from "../gen/witness.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { toRecord, toWord, WITNESS_COMMANDS } from "./witness-entry.ts";
+import { toRecord, toWord } from "./witness-entry.ts";
 
 /** The most requests in one call. It limits how long groups that lose the same host delay each other. */
 const MAX_QUESTIONS = 500;

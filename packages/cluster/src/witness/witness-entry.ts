@@ -8,9 +8,6 @@ export const WITNESSES = "witnesses";
 /** The offset of the key in the output of `encodeCas`. */
 const CAS_KEY_AT = 3;
 
-/** An administration command that nodes may also send. */
-export const WITNESS_COMMANDS = { ask: 90 } as const;
-
 export function witnessKey({ witness, ...group }: WitnessPlace): string {
   return `${witnessesOf(group)}/${witness}`;
 }

@@ -11,6 +11,7 @@ import {
 } from "@dt/kv";
 import type { RaftGroup, WitnessPlace } from "@dt/raft";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import { WITNESS_COMMANDS } from "../commands.ts";
 import {
   WitnessesDefinition,
   type WitnessResponses,
@@ -24,7 +25,6 @@ import {
   NO_RECORD,
   toRecord,
   toWord,
-  WITNESS_COMMANDS,
   witnessKey,
 } from "./witness-entry.ts";
 import { whenReadable } from "../groups/when-readable.ts";

@@ -1,10 +1,7 @@
-import type { NodeClient } from "@dt/cluster/internal";
+import { type NodeClient, MONITOR_COMMANDS } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
 import { MonitorDefinition } from "../../gen/monitor.ts";
-
-/** The command numbers of the monitor service, for `createClient`. Only nodes and administrators may call it. */
-export const MONITOR_COMMANDS = { metrics: 92, load: 94, look: 70, partitions: 71 } as const;
 
 /** Timeout of one query to a node. */
 export const QUERY_TIMEOUT_MS = 3000;
