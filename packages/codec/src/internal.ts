@@ -16,7 +16,7 @@ export {
   settled,
   unlessMissing,
 } from "./util/thrown.ts";
-export { ignore, isCount, isPromise, isRecord } from "./util/values.ts";
+export { ignore, isCount, isPromise, isRecord, tryParseJson } from "./util/values.ts";
 export { formatAddress, parseAddress, parseAddresses, type HostPort } from "./util/address.ts";
 export { describeJsonExcess } from "./util/json-excess.ts";
 export { describeJsonError, describeYamlError, parseJson } from "./util/syntax-errors.ts";

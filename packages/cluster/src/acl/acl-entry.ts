@@ -1,3 +1,4 @@
+import { tryParseJson } from "@dt/codec/internal";
 import * as z from "zod";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { identitySet } from "./identity-set.ts";
@@ -89,13 +90,7 @@ export const decodeSwitch = decoder(SWITCH);
 export const decodeQuotas = decoder(QUOTAS);
 
 function decoder<T>(schema: z.ZodType<T>): (bytes: Buffer) => T | null {
-  return (bytes) => {
-    try {
-      return schema.parse(JSON.parse(bytes.toString()));
-    } catch {
-      return null;
-    }
-  };
+  return (bytes) => schema.safeParse(tryParseJson(bytes)).data ?? null;
 }
 
 export function roleKey(name: string): string {

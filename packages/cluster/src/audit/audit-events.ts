@@ -1,5 +1,5 @@
 // Releases, topics and groups are changed by client libraries, so the server derives the events from the keys that they write.
-import { isCount, isRecord } from "@dt/codec/internal";
+import { isCount, isRecord, tryParseJson } from "@dt/codec/internal";
 import type { ObservedWrite } from "@dt/kv/internal";
 import type { Member } from "@dt/raft";
 import { ACL_ROOT } from "../acl/acl-entry.ts";
@@ -160,10 +160,6 @@ function distinct(events: readonly AuditEvent[]): AuditEvent[] {
 
 /** Any client with permission may have written anything. */
 function parse(value: Buffer | undefined): Readonly<Record<string, unknown>> {
-  try {
-    const parsed: unknown = JSON.parse(String(value));
-    return isRecord(parsed) ? parsed : {};
-  } catch {
-    return {};
-  }
+  const parsed = tryParseJson(value ?? "");
+  return isRecord(parsed) ? parsed : {};
 }

@@ -1,4 +1,4 @@
-import { isRecord } from "@dt/codec/internal";
+import { isRecord, tryParseJson } from "@dt/codec/internal";
 import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -120,15 +120,11 @@ function decode(key: string, text: string): AuditRecord {
     detail: "corrupt record",
     outcome: "unknown",
   };
-  try {
-    const record: unknown = JSON.parse(text);
-    const isValid =
-      isRecord(record) &&
-      Object.entries(corrupt).every(([name, value]) => typeof record[name] === typeof value);
-    return (isValid ? record : corrupt) as unknown as AuditRecord;
-  } catch {
-    return corrupt as AuditRecord;
-  }
+  const record = tryParseJson(text);
+  const isValid =
+    isRecord(record) &&
+    Object.entries(corrupt).every(([name, value]) => typeof record[name] === typeof value);
+  return (isValid ? record : corrupt) as unknown as AuditRecord;
 }
 
 function matches(

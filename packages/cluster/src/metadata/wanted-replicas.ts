@@ -1,3 +1,4 @@
+import { tryParseJson } from "@dt/codec/internal";
 import { valuesIn, type KvStateMachine } from "@dt/kv";
 import { ServerError } from "../errors.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS, type GroupEntry } from "./group-entry.ts";
@@ -85,12 +86,8 @@ export function topicCounts(
 
 /** Null for an invalid entry. Listing the topics reports those. */
 function replicasOfTopic(entry: Buffer): number | null {
-  try {
-    const { replicas } = JSON.parse(entry.toString()) as { readonly replicas?: unknown };
-    return Number.isInteger(replicas) ? Number(replicas) : null;
-  } catch {
-    return null;
-  }
+  const { replicas } = (tryParseJson(entry) ?? {}) as { readonly replicas?: unknown };
+  return Number.isInteger(replicas) ? Number(replicas) : null;
 }
 
 /** `wantedReplicas` for a local copy of the cluster metadata. A caller that has decoded its groups passes them. */

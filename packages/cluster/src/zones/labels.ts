@@ -1,3 +1,4 @@
+import { tryParseJson } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import * as z from "zod";
 
@@ -84,9 +85,5 @@ export function decodeTopology(
 }
 
 function decode<T>(schema: z.ZodType<T>, value: Buffer): T | null {
-  try {
-    return schema.parse(JSON.parse(value.toString()));
-  } catch {
-    return null;
-  }
+  return schema.safeParse(tryParseJson(value)).data ?? null;
 }

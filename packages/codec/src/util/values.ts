@@ -18,3 +18,12 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
     typeof value.then === "function"
   );
 }
+
+/** Parses JSON that anyone may have written. Returns undefined if it is invalid. */
+export function tryParseJson(json: Buffer | string): unknown {
+  try {
+    return JSON.parse(json.toString());
+  } catch {
+    return undefined;
+  }
+}

@@ -1,7 +1,7 @@
 // The queue's commands that the audit trail records. A record names queues, groups and schedules, and never a message or a job's id.
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import type { AuditEvent } from "@dt/cluster/internal";
-import { isRecord } from "@dt/codec/internal";
+import { isRecord, tryParseJson } from "@dt/codec/internal";
 import type { CommandTable } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
@@ -101,11 +101,7 @@ export function auditSchedules({ audited, raft }: OpenNode): void {
 
 /** Returns a function that reads a text field of a JSON body. */
 function textsOf(body: Buffer): (name: string) => string {
-  let fields: unknown = null;
-  try {
-    fields = JSON.parse(body.length > MAX_JSON_BYTES ? "" : body.toString());
-  } catch {
-    // The handler rejects the request, so it gets no record.
-  }
+  // The handler rejects an invalid request, so it gets no record.
+  const fields = body.length > MAX_JSON_BYTES ? null : tryParseJson(body);
   return (name) => (isRecord(fields) && typeof fields[name] === "string" ? fields[name] : "");
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ByteWriter } from "@dt/codec";
-import { encodeNothing, ignore } from "@dt/codec/internal";
+import { encodeNothing, ignore, tryParseJson } from "@dt/codec/internal";
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn, type KvStateMachine } from "@dt/kv";
 import { changedValuesIn } from "@dt/kv/internal";
@@ -46,12 +46,8 @@ export class PublishedHistories {
 }
 
 function decode(bytes: Buffer): Histories {
-  try {
-    return ENTRY.parse(JSON.parse(bytes.toString()));
-  } catch {
-    // The partition's next leader replaces an invalid entry.
-    return [];
-  }
+  // The partition's next leader replaces an invalid entry.
+  return ENTRY.safeParse(tryParseJson(bytes)).data ?? [];
 }
 
 /**

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { ByteWriter } from "@dt/codec";
-import { is, type Rule, type Rules } from "@dt/codec/internal";
+import { is, type Rule, type Rules, tryParseJson } from "@dt/codec/internal";
 import { HISTORY_NAME } from "../history.ts";
 import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "./numbers.ts";
 import { decodeWhole, JOB_STATES, MAX_PAUSE_MS, readList, type JobStatus } from "./work.ts";
@@ -296,13 +296,7 @@ function upTo(count: number, rule: Rule): Rule {
 
 /** Returns null if the request is malformed, or if its operation belongs to another command. */
 export function readQueueRequest(command: number, body: Buffer): QueueRequest | null {
-  let request: QueueRequest;
-  try {
-    request = JSON.parse(body.length > MAX_REQUEST_BYTES ? "" : body.toString()) as QueueRequest;
-  } catch {
-    // The caller reports every decoding failure with the same code.
-    return null;
-  }
+  const request = tryParseJson(body.length > MAX_REQUEST_BYTES ? "" : body) as QueueRequest;
   const queue = is.matching(
     "a name",
     (name: unknown) => typeof name === "string" && name !== "" && name.length <= 249,

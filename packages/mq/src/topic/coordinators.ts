@@ -1,3 +1,4 @@
+import { tryParseJson } from "@dt/codec/internal";
 import type { GroupOptions } from "@dt/raft";
 import * as z from "zod";
 
@@ -18,10 +19,6 @@ export function encodeCoordinators(groups: readonly number[]): string {
 
 /** Empty for an invalid entry. */
 export function decodeCoordinators(bytes: Buffer): readonly number[] {
-  try {
-    return ENTRY.parse(JSON.parse(bytes.toString())).groups;
-  } catch {
-    // Without coordinators, requests of consumer groups are rejected.
-    return [];
-  }
+  // Without coordinators, requests of consumer groups are rejected.
+  return ENTRY.safeParse(tryParseJson(bytes)).data?.groups ?? [];
 }

@@ -1,3 +1,4 @@
+import { tryParseJson } from "@dt/codec/internal";
 import type { z } from "zod";
 import { HttpError } from "../http-error.ts";
 import { jsonExcess } from "../json-limits.ts";
@@ -8,10 +9,8 @@ export function parseBody<T extends z.ZodType>(schema: T, body: Buffer): z.infer
   if (excess !== null) {
     throw new HttpError("DT_HTTP_REQUEST", excess);
   }
-  let json: unknown;
-  try {
-    json = JSON.parse(body.toString("utf8"));
-  } catch {
+  const json = tryParseJson(body);
+  if (json === undefined) {
     throw new HttpError("DT_HTTP_REQUEST", "the body is not valid JSON");
   }
   const result = schema.safeParse(json);

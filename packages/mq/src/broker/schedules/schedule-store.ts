@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import type { OpenNode } from "@dt/cluster";
 import { TOPICS } from "@dt/cluster/internal";
 import { ByteWriter } from "@dt/codec";
+import { tryParseJson } from "@dt/codec/internal";
 import {
   DIRECTORY_KINDS,
   encodeCas,
@@ -135,10 +136,6 @@ function keyOf(topic: string, name: string): string {
 }
 
 function decodeEntry(bytes: Buffer): ScheduleEntry | null {
-  try {
-    return ENTRY.parse(JSON.parse(bytes.toString()));
-  } catch {
-    // One such entry must not stop the other schedules. `set` reports it.
-    return null;
-  }
+  // An invalid entry must not stop the other schedules. `set` reports it.
+  return ENTRY.safeParse(tryParseJson(bytes)).data ?? null;
 }

@@ -1,4 +1,4 @@
-import { is, type Rule } from "@dt/codec/internal";
+import { is, type Rule, tryParseJson } from "@dt/codec/internal";
 import { JobHeader } from "../../batch/job-headers.ts";
 import { MAX_PAUSE_MS } from "../../command/work.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
@@ -33,10 +33,6 @@ export function attemptOptionsOf(message: ReceivedMessage): AttemptOptions {
   if (!message.hasHeader(HEADER)) {
     return NONE;
   }
-  try {
-    const options: unknown = JSON.parse(String(message.headers[JobHeader.attempts]));
-    return is.shape(ATTEMPT_RULES)(options, "", []) ? (options as AttemptOptions) : NONE;
-  } catch {
-    return NONE;
-  }
+  const options = tryParseJson(String(message.headers[JobHeader.attempts]));
+  return is.shape(ATTEMPT_RULES)(options, "", []) ? (options as AttemptOptions) : NONE;
 }
