@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import type { ConfigProblem } from "@dt/cluster";
 import { parseAddress } from "@dt/cluster/internal";
+import { isRecord } from "@dt/codec/internal";
 
 /** Values that override the file. A flag takes precedence over its environment variable. */
 export interface Overrides {
@@ -11,13 +12,6 @@ export interface Overrides {
   readonly listen?: string | undefined;
   readonly logLevel?: string | undefined;
   readonly memoryBudget?: string | undefined;
-}
-
-interface Override {
-  readonly path: string;
-  /** The flag or variable that it came from, for messages. */
-  readonly from: string;
-  readonly text: string;
 }
 
 const NAMES = {
@@ -57,11 +51,17 @@ export function applyOverrides(
   problems: ConfigProblem[],
 ): Overridden {
   const origins = new Map<string, string>();
-  if (typeof value !== "object" || value === null || Array.isArray(value)) {
+  if (!isRecord(value)) {
     return { value, origins };
   }
   const config: Record<string, unknown> = { ...value };
-  for (const { path, from, text } of listOverrides(flags, env)) {
+  for (const [name, { path, flag, variable }] of Object.entries(NAMES)) {
+    const given = flags[name as keyof Overrides];
+    const text = given ?? (env[variable] || undefined);
+    if (text === undefined) {
+      continue;
+    }
+    const from = given === undefined ? variable : flag;
     origins.set(path, from);
     if (path === "dataDir") {
       config["dataDir"] = resolve(text);
@@ -74,27 +74,8 @@ export function applyOverrides(
       }
     } else {
       const [section = "", key = ""] = path.split(".");
-      config[section] = { ...asRecord(config[section]), [key]: text };
+      config[section] = { ...(isRecord(config[section]) && config[section]), [key]: text };
     }
   }
   return { value: config, origins };
-}
-
-function listOverrides(flags: Overrides, env: NodeJS.ProcessEnv): Override[] {
-  const overrides: Override[] = [];
-  for (const key of Object.keys(NAMES) as (keyof typeof NAMES)[]) {
-    const { path, flag, variable } = NAMES[key];
-    const fromFlag = flags[key];
-    const fromEnv = env[variable];
-    if (fromFlag !== undefined) {
-      overrides.push({ path, from: flag, text: fromFlag });
-    } else if (fromEnv !== undefined && fromEnv !== "") {
-      overrides.push({ path, from: variable, text: fromEnv });
-    }
-  }
-  return overrides;
-}
-
-function asRecord(value: unknown): Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : {};
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import type { ConfigProblem } from "@dt/cluster";
 import { labelsOf } from "@dt/cluster/internal";
+import { isRecord } from "@dt/codec/internal";
 import type * as z from "zod";
 import { Security } from "../security/security.ts";
 import {
@@ -10,7 +11,7 @@ import {
   type JoinFacts,
   type LocatedMember,
 } from "./check-membership.ts";
-import { describeIssue } from "./describe-issue.ts";
+import { describeIssue, valueAt } from "./describe-issue.ts";
 import { resolveOptions, type PackageOptions } from "./resolve-options.ts";
 import { resolveSecurity } from "./resolve-security.ts";
 import { AUTO, MEMBER, SCHEMA, SECTIONS, type RawConfig } from "./schema.ts";
@@ -27,7 +28,7 @@ export function resolveConfig(
   baseDir: string,
   problems: ConfigProblem[],
 ): ServerConfig | null {
-  if (typeof input !== "object" || input === null || Array.isArray(input)) {
+  if (!isRecord(input)) {
     problems.push({
       path: "",
       message: "must be a map with the sections cluster, node and dataDir",
@@ -173,7 +174,7 @@ function checkHttp({ http, auth }: RawConfig, problems: ConfigProblem[]): void {
 
 /** Returns the individually valid members, so that they can be compared with each other. */
 function validMembers(input: unknown): LocatedMember[] {
-  const list = property(property(input, "cluster"), "members");
+  const list = valueAt(input, ["cluster", "members"]);
   return (Array.isArray(list) ? list : []).flatMap((given: unknown, index) => {
     const result = MEMBER.safeParse(given);
     return result.success ? [{ index, ...result.data }] : [];
@@ -181,27 +182,21 @@ function validMembers(input: unknown): LocatedMember[] {
 }
 
 function joinFacts(input: object): JoinFacts {
-  const cluster = property(input, "cluster");
-  const members = property(cluster, "members");
-  const join = property(cluster, "join");
+  const cluster = valueAt(input, ["cluster"]);
+  const members = valueAt(cluster, ["members"]);
+  const join = valueAt(cluster, ["join"]);
   return {
     hasMembers: members !== undefined && !(Array.isArray(members) && members.length === 0),
     joins: join === true || join === "true",
-    isAuto: property(property(input, "node"), "id") === AUTO,
-    hasListen: property(input, "listen") !== undefined,
-    hasAdvertise: property(input, "advertise") !== undefined,
+    isAuto: valueAt(input, ["node", "id"]) === AUTO,
+    hasListen: valueAt(input, ["listen"]) !== undefined,
+    hasAdvertise: valueAt(input, ["advertise"]) !== undefined,
   };
 }
 
 function validNodeId(input: unknown): number | null {
-  const result = SECTIONS.node.safeParse(property(input, "node"));
+  const result = SECTIONS.node.safeParse(valueAt(input, ["node"]));
   return result.success && result.data.id !== AUTO ? result.data.id : null;
-}
-
-function property(value: unknown, key: string): unknown {
-  return typeof value === "object" && value !== null
-    ? (value as Record<string, unknown>)[key]
-    : undefined;
 }
 
 /** Returns the options of a section that have the right type, for further validation. */
@@ -209,7 +204,7 @@ function validKeys<K extends "raft" | "limits" | "storage" | "snapshot">(
   name: K,
   input: unknown,
 ): RawConfig[K] {
-  const given = property(input, name);
+  const given = valueAt(input, [name]);
   const { shape } = SECTIONS[name].unwrap();
   const valid: Record<string, unknown> = {};
   if (typeof given === "object" && given !== null) {

@@ -1,19 +1,9 @@
-import { definedFields } from "@dt/codec/internal";
+import { definedFields, errorCodeOf } from "@dt/codec/internal";
 import type { ConfigProblem } from "@dt/cluster";
 import { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "@dt/cluster/internal";
-import {
-  RaftError,
-  resolveGroupOptions,
-  type GroupOptions,
-  type ResolvedGroupOptions,
-} from "@dt/raft";
-import {
-  LogError,
-  resolveFileLogOptions,
-  type FileLogOptions,
-  type ResolvedFileLogOptions,
-} from "@dt/raft-log-file";
-import { DEFAULTS, RpcError, RpcServer } from "@dt/rpc";
+import { resolveGroupOptions, type GroupOptions, type ResolvedGroupOptions } from "@dt/raft";
+import { resolveFileLogOptions, type ResolvedFileLogOptions } from "@dt/raft-log-file";
+import { DEFAULTS, RpcServer } from "@dt/rpc";
 import { GROUP_LIMIT_KEYS, RPC_LIMIT_KEYS, type RawConfig } from "./schema.ts";
 import type { RpcLimits } from "./server-config.ts";
 
@@ -40,9 +30,14 @@ export function resolveOptions(
   snapshot: Partial<RawConfig["snapshot"]>,
   problems: ConfigProblem[],
 ): PackageOptions | null {
-  const group = resolveGroup(raft, limits, snapshot, problems);
-  const log = resolveStorage(storage, problems);
-  const rpc = resolveRpc(limits, problems);
+  const groupOptions: GroupOptions = {
+    ...definedFields(raft),
+    ...pick(limits, GROUP_LIMIT_KEYS),
+    ...snapshotOptions(snapshot),
+  };
+  const group = collect("raft", problems, () => resolveGroupOptions(groupOptions));
+  const log = collect("storage", problems, () => resolveFileLogOptions(definedFields(storage)));
+  const rpc = collect("limits", problems, () => resolveRpc(limits));
   if (group !== null && rpc !== null) {
     checkFrames(group, rpc, problems);
   }
@@ -93,28 +88,6 @@ function checkRecords(
   }
 }
 
-function resolveGroup(
-  raft: RawConfig["raft"],
-  limits: RawConfig["limits"],
-  snapshot: Partial<RawConfig["snapshot"]>,
-  problems: ConfigProblem[],
-): ResolvedGroupOptions | null {
-  const options: GroupOptions = {
-    ...definedFields(raft),
-    ...pick(limits, GROUP_LIMIT_KEYS),
-    ...snapshotOptions(snapshot),
-  };
-  try {
-    return resolveGroupOptions(options);
-  } catch (error) {
-    if (error instanceof RaftError && error.fault.code === "DT_RAFT_OPTIONS") {
-      addProblems(error.fault.problems, "raft", problems);
-      return null;
-    }
-    throw error;
-  }
-}
-
 /**
  * Byte budget for each tail entry. An entry of coalesced puts has 32 KiB, so a count limit alone would allow gigabytes.
  */
@@ -141,34 +114,23 @@ function snapshotOptions({
   });
 }
 
-function resolveStorage(
-  storage: RawConfig["storage"],
-  problems: ConfigProblem[],
-): ResolvedFileLogOptions | null {
-  const options: FileLogOptions = definedFields(storage);
-  try {
-    return resolveFileLogOptions(options);
-  } catch (error) {
-    if (error instanceof LogError && error.fault.code === "DT_LOG_OPTIONS") {
-      addProblems(error.fault.problems, "storage", problems);
-      return null;
-    }
-    throw error;
-  }
+function resolveRpc(limits: RawConfig["limits"]): RpcLimits {
+  const options: RpcLimits = Object.freeze(pick(limits, RPC_LIMIT_KEYS));
+  // The server's constructor validates the options. This server never listens.
+  void new RpcServer(options);
+  return options;
 }
 
-function resolveRpc(limits: RawConfig["limits"], problems: ConfigProblem[]): RpcLimits | null {
-  const options: RpcLimits = Object.freeze(pick(limits, RPC_LIMIT_KEYS));
+/** Returns null, and adds the problems, if a package rejects the options of a section. */
+function collect<T>(section: string, problems: ConfigProblem[], resolve: () => T): T | null {
   try {
-    // The server's constructor validates the options. This server never listens.
-    void new RpcServer(options);
-    return options;
+    return resolve();
   } catch (error) {
-    if (error instanceof RpcError && error.fault.code === "DT_RPC_OPTIONS") {
-      addProblems(error.fault.problems, "limits", problems);
-      return null;
+    if (!errorCodeOf(error).endsWith("_OPTIONS")) {
+      throw error;
     }
-    throw error;
+    addProblems((error as { fault: { problems: string[] } }).fault.problems, section, problems);
+    return null;
   }
 }
 
