@@ -2,6 +2,7 @@ import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
 import { addPlacedGroups, FLAT_KIND, DEFAULT_REPLICAS, retryUntil } from "@dt/cluster/internal";
 import { KvClient, KvError } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
+import { SharedReading } from "../shared-reading.ts";
 import { ETCD_STORE_KEY, etcdGroupOf, type LocalStores } from "../stores/local-stores.ts";
 
 const BEGIN_MS = 10_000;
@@ -11,7 +12,7 @@ const POLL_MS = 20;
 export class EtcdGroup {
   readonly #client: () => RaftClient;
   readonly #stores: LocalStores;
-  #found: Promise<number> | null = null;
+  readonly #found = new SharedReading(() => this.#findOrCreate());
   /** 0 until it is known. */
   groupId = 0;
 
@@ -22,14 +23,8 @@ export class EtcdGroup {
 
   /** Rejects while the cluster is unavailable. */
   async find(): Promise<number> {
-    this.#found ??= this.#findOrCreate();
-    try {
-      this.groupId = await this.#found;
-      return this.groupId;
-    } catch (error) {
-      this.#found = null;
-      throw error;
-    }
+    this.groupId = await this.#found.get();
+    return this.groupId;
   }
 
   async #findOrCreate(): Promise<number> {

@@ -4,6 +4,7 @@ import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity, ScramSecret } from "@dt/rpc";
+import { SharedReading } from "../shared-reading.ts";
 import type { LocalStores } from "../stores/local-stores.ts";
 
 /** The cluster metadata key that holds the token signing key. */
@@ -29,7 +30,7 @@ export class LoginTokens {
   readonly #timeMs: () => number;
   /** The extended expiry of tokens, earliest first. */
   readonly #renewed = new Map<string, number>();
-  #key: Promise<Buffer> | null = null;
+  readonly #key = new SharedReading(() => this.#readKey());
 
   constructor(
     client: () => RaftClient,
@@ -47,7 +48,7 @@ export class LoginTokens {
   async make(user: string): Promise<string | null> {
     const secret = this.#secretOf(user);
     const body = `${Buffer.from(user).toString("base64url")}.${this.#timeMs() + GOOD_FOR_MS}`;
-    return secret === null ? null : `${body}.${sign(await this.#findKey(), secret, body)}`;
+    return secret === null ? null : `${body}.${sign(await this.#key.get(), secret, body)}`;
   }
 
   /** Returns null for an invalid or expired token, and renews any other. A token that `isInUse` has not expired. */
@@ -64,7 +65,7 @@ export class LoginTokens {
     if (secret === null || !(isInUse || leftMs > 0)) {
       return null;
     }
-    const expected = Buffer.from(sign(await this.#findKey(), secret, body));
+    const expected = Buffer.from(sign(await this.#key.get(), secret, body));
     const given = Buffer.from(signature);
     const isGood = given.length === expected.length && timingSafeEqual(given, expected);
     if (isGood && leftMs < GOOD_FOR_MS - RENEWAL_MS) {
@@ -83,16 +84,6 @@ export class LoginTokens {
       renewed.delete(oldest);
     }
     renewed.set(token, this.#timeMs() + GOOD_FOR_MS);
-  }
-
-  async #findKey(): Promise<Buffer> {
-    this.#key ??= this.#readKey();
-    try {
-      return await this.#key;
-    } catch (error) {
-      this.#key = null;
-      throw error;
-    }
   }
 
   /** Creates the key on the first login. */

@@ -1,6 +1,6 @@
 import type { SecureContextOptions } from "node:tls";
 import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
-import { type Caller, retryUntil } from "@dt/cluster/internal";
+import { type Caller, retryUntil, within } from "@dt/cluster/internal";
 import type { PartitionHost, PartitionOptions } from "@dt/mq";
 import {
   KafkaPort,
@@ -141,17 +141,12 @@ export class NodeKafka implements KafkaHost {
   }
 
   refreshTopics(waitMs: number): Promise<boolean> {
-    const confirm = (): Promise<boolean> =>
-      new Promise((resolve) => {
-        const timer = setTimeout(resolve, CONFIRM_MS, false);
-        const end = (isCurrent: boolean): void => {
-          clearTimeout(timer);
-          resolve(isCurrent);
-        };
-        this.#node.raft
-          .group(CONFIG_GROUP_ID)
-          ?.read({ ready: () => end(true), fail: () => end(false) }, true);
-      });
+    const confirm = (): Promise<boolean> => {
+      const { promise, resolve } = Promise.withResolvers<boolean>();
+      const waiter = { ready: () => resolve(true), fail: () => resolve(false) };
+      this.#node.raft.group(CONFIG_GROUP_ID)?.read(waiter, true);
+      return within(promise, CONFIRM_MS, false);
+    };
     return retryUntil(confirm, { timeoutMs: waitMs, pauseMs: POLL_MS, isDone: Boolean });
   }
 

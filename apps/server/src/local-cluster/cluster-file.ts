@@ -35,18 +35,12 @@ export type ClusterDescription = z.output<typeof SCHEMA>;
 export function readClusterFile(directory: string): ClusterDescription | null {
   checkDirectory(directory);
   const file = join(directory, NAME);
-  let text: string;
   try {
-    text = readFileSync(file, "utf8");
+    return SCHEMA.parse(JSON.parse(readFileSync(file, "utf8")));
   } catch (error) {
     if (errorCodeOf(error) === "ENOENT") {
       return null;
     }
-    throw new ServerError({ code: "DT_SERVER_CLUSTER_FILE", file }, { cause: error });
-  }
-  try {
-    return SCHEMA.parse(JSON.parse(text));
-  } catch (error) {
     throw new ServerError({ code: "DT_SERVER_CLUSTER_FILE", file }, { cause: error });
   }
 }

@@ -35,9 +35,7 @@ export class ClusterNode implements HostPort {
   readonly logFile: string;
   /** The data directory, as `dt log` expects it. */
   readonly dataDir: string;
-  readonly #nodeFlags: readonly string[];
-  readonly #program: string | undefined;
-  readonly #onExit: (node: ClusterNode, exit: NodeExit) => void;
+  readonly #options: ClusterNodeOptions;
   #process: NodeProcess | null = null;
   #isPaused = false;
   #faults: LinkFaults | null = null;
@@ -54,9 +52,7 @@ export class ClusterNode implements HostPort {
     this.configFile = join(directory, "server.yaml");
     this.logFile = join(directory, "server.log");
     this.dataDir = join(directory, "data");
-    this.#nodeFlags = options.nodeFlags;
-    this.#program = options.program;
-    this.#onExit = options.onExit;
+    this.#options = options;
   }
 
   get isRunning(): boolean {
@@ -88,17 +84,12 @@ export class ClusterNode implements HostPort {
     if (this.isRunning) {
       return;
     }
-    const started = new NodeProcess({
-      nodeId: this.nodeId,
-      configFile: this.configFile,
-      logFile: this.logFile,
-      nodeFlags: this.#nodeFlags,
-      ...(this.#program === undefined ? {} : { program: this.#program }),
-    });
+    const { configFile, logFile } = this;
+    const started = new NodeProcess({ ...this.#options, configFile, logFile });
     this.#process = started;
     this.#isPaused = false;
     this.#sendFaults();
-    void started.exited.then((exit) => this.#onExit(this, exit));
+    void started.exited.then((exit) => this.#options.onExit(this, exit));
     await started.listening;
   }
 

@@ -1,5 +1,6 @@
 import { subscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
+import { isRecord } from "@dt/codec/internal";
 import { onLauncherMessage } from "../process/launcher.ts";
 import { WriteDelay } from "./write-delay.ts";
 
@@ -63,7 +64,5 @@ export function applyLinkFaults(): void {
 }
 
 function isCutMessage(message: unknown): message is CutMessage {
-  return (
-    typeof message === "object" && message !== null && "type" in message && message.type === "cut"
-  );
+  return isRecord(message) && message["type"] === "cut";
 }

@@ -16,7 +16,7 @@ export interface NodeProcessOptions {
   /** The process's output is appended to this file. */
   readonly logFile: string;
   /** The script to run, which must call `runServer`. Default: this package's server. */
-  readonly program?: string;
+  readonly program?: string | undefined;
   /** Node flags, such as `--cpu-prof`. They follow those of `serverNodeFlags`. */
   readonly nodeFlags?: readonly string[];
 }

@@ -3,6 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { ExitCode, ServerError, type NodeExit } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
+import { ignore } from "@dt/codec/internal";
 import {
   checkDirectory,
   readClusterFile,
@@ -139,7 +140,7 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
       directory: join(directory, `node-${address.nodeId}`),
       nodeFlags: options.nodeFlags ?? [],
       program: options.program,
-      onExit: options.onExit ?? ignoreExit,
+      onExit: options.onExit ?? ignore,
     });
   };
   const nodes: ClusterNode[] = [];
@@ -176,10 +177,6 @@ function firstPort(name: "kafka" | "etcd", options: ClusterOptions): number | un
   }
   checkOption(name, value, 0xffff);
   return value;
-}
-
-function ignoreExit(): void {
-  // The exit is still available as `ClusterNode.exited`.
 }
 
 async function checkReuse(

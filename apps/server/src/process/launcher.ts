@@ -1,3 +1,5 @@
+import { isRecord } from "@dt/codec/internal";
+
 /**
  * Set by the process that launches a server with an IPC channel. The channel closes when the
  * launcher exits for any reason, and the server then stops too.
@@ -11,14 +13,7 @@ export interface ServingMessage {
 }
 
 export function isServingMessage(message: unknown): message is ServingMessage {
-  return (
-    typeof message === "object" &&
-    message !== null &&
-    "type" in message &&
-    message.type === "serving" &&
-    "port" in message &&
-    typeof message.port === "number"
-  );
+  return isRecord(message) && message["type"] === "serving" && typeof message["port"] === "number";
 }
 
 export function isLaunched(): boolean {

@@ -28,6 +28,7 @@ import type {
 } from "@dt/console/answers";
 import type { RaftClient } from "@dt/raft";
 import { z } from "zod";
+import { SharedReading } from "../../../shared-reading.ts";
 import { HttpError } from "../../http-error.ts";
 import type { Monitor } from "../../monitor.ts";
 import { Parameters } from "../../parameters.ts";
@@ -42,7 +43,6 @@ import { mergeLoad } from "../load/merge-load.ts";
 import { parseBody } from "../parse-body.ts";
 import { pageOf } from "./group-page.ts";
 import { nameSome, overviewOf } from "./overview.ts";
-import { SharedReading } from "./shared-reading.ts";
 
 /** Timeout without progress. Browsers wait longer than this. */
 const ACTION_TIMEOUT_MS = 20_000;

@@ -1,12 +1,12 @@
 import type { NodeClient } from "@dt/cluster/internal";
 import type { Services } from "@dt/console/answers";
 import { serviceStatus } from "@dt/service/internal";
+import { SharedReading } from "../../../shared-reading.ts";
 import { Parameters } from "../../parameters.ts";
 import { jsonResponse } from "../../response.ts";
 import type { Route } from "../../route.ts";
 import type { Admission } from "../admission.ts";
 import { adminOf } from "./cluster-routes.ts";
-import { SharedReading } from "./shared-reading.ts";
 
 const REUSE_MS = 2000;
 

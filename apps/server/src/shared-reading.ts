@@ -7,7 +7,7 @@ export class SharedReading<T> {
   readonly #reuseMs: (value: T) => number;
   #current: { readonly value: Promise<T>; untilMs: number } | null = null;
 
-  constructor(read: () => Promise<T>, reuseMs: (value: T) => number) {
+  constructor(read: () => Promise<T>, reuseMs: (value: T) => number = () => Infinity) {
     this.#read = read;
     this.#reuseMs = reuseMs;
   }
