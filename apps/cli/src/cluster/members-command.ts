@@ -248,15 +248,10 @@ function toMember({ nodeId, address }: MemberView["members"][number]): Member {
 }
 
 function withMember(now: MemberTarget, member: Member, observes: boolean): MemberTarget {
-  const rest = without(now, member.nodeId);
-  return observes
-    ? { ...rest, observers: [...rest.observers, member] }
-    : { ...rest, voters: [...rest.voters, member] };
-}
-
-function without({ voters, observers }: MemberTarget, nodeId: number): MemberTarget {
-  const isOther = (member: Member): boolean => member.nodeId !== nodeId;
-  return { voters: voters.filter(isOther), observers: observers.filter(isOther) };
+  const isOther = ({ nodeId }: Member): boolean => nodeId !== member.nodeId;
+  const target = { voters: now.voters.filter(isOther), observers: now.observers.filter(isOther) };
+  target[observes ? "observers" : "voters"].push(member);
+  return target;
 }
 
 const ADVICE_ON_UNKNOWN =

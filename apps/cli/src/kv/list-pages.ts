@@ -1,4 +1,4 @@
-import { isError } from "@dt/codec/internal";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { KvPage, ListOptions } from "@dt/kv";
 
 /**
@@ -42,6 +42,6 @@ async function readPage<T>(
 }
 
 function hasNoHistory(error: unknown): boolean {
-  const code = isError(error) && "code" in error ? error.code : null;
+  const code = errorCodeOf(error);
   return code === "DT_KV_COMPACTED" || code === "DT_RPC_UNKNOWN_COMMAND";
 }

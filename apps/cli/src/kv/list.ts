@@ -1,5 +1,6 @@
 import type { KvEntry, KvKey, ListOptions, KvPage } from "@dt/kv";
 import { nodeJson } from "@dt/server";
+import type { Store } from "@dt/server/internal";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withStore, type ConnectOptions } from "../client/connect.ts";
@@ -21,47 +22,37 @@ export async function listKeys(
   options: ListCommandOptions,
 ): Promise<void> {
   const { recursive, limit, output } = options;
-  const { stdout } = context.terminal;
   const request: ListOptions = { recursive, ...(limit === undefined ? {} : { limit }) };
+  const listAll = <T extends KvKey | KvEntry>(
+    read: (tree: Store, page: ListOptions) => Promise<KvPage<T>>,
+  ): Promise<T[]> => {
+    const collect = async (tree: Store): Promise<T[]> => {
+      const entries: T[] = [];
+      for await (const page of listPages((next) => read(tree, next), request)) {
+        entries.push(...page.entries);
+      }
+      return entries;
+    };
+    return withStore(context, options, collect, { isLong: true, isRead: true });
+  };
   let count = 0;
   // Raw output has only the keys.
   if (options.keysOnly || output === "raw") {
-    const keys = await withStore(
-      context,
-      options,
-      (tree) => listAll((page) => tree.listKeys(directory, page), request),
-      { isLong: true, isRead: true },
-    );
+    const keys = await listAll((tree, page) => tree.listKeys(directory, page));
     count = keys.length;
     await printOutput(context, options, keys, () => formatKeys(keys));
   } else {
-    const entries = await withStore(
-      context,
-      options,
-      (tree) => listAll((page) => tree.list(directory, page), request),
-      { isLong: true, isRead: true },
-    );
+    const entries = await listAll((tree, page) => tree.list(directory, page));
     const text =
       output === "json"
         ? formatJson(entries.map(({ key, node }) => nodeJson(key, node)))
         : formatTable(NODE_HEAD, entries.map(nodeRow));
     count = entries.length;
-    await print(stdout, text);
+    await print(context.terminal.stdout, text);
   }
   if (count === 0) {
     throw new CliError({ code: "DT_CLI_NOT_FOUND", key: directory });
   }
-}
-
-async function listAll<T extends KvKey | KvEntry>(
-  read: (page: ListOptions) => Promise<KvPage<T>>,
-  request: ListOptions,
-): Promise<T[]> {
-  const entries: T[] = [];
-  for await (const page of listPages(read, request)) {
-    entries.push(...page.entries);
-  }
-  return entries;
 }
 
 function formatKeys(keys: readonly KvKey[]): string {

@@ -7,7 +7,7 @@ export const NODE_HEAD: readonly string[] = ["key", "value", "revision", "versio
 /** Formats a node as a row for `NODE_HEAD`. */
 export function nodeRow({ key, node }: KvEntry): (string | number)[] {
   const { modRevision, version, updatedMs } = node;
-  const value = node.kind === "value" ? shortText(node.value) : "";
+  const value = valueText(node);
   return [keyName(key, node.kind), value, modRevision, version, new Date(updatedMs).toISOString()];
 }
 
@@ -25,4 +25,12 @@ export function shortText(value: Buffer): string {
   }
   const text = printable(value.toString("utf8"));
   return text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}...` : text;
+}
+
+/** The value of a node in one cell. Null is a deleted node. */
+export function valueText(node: KvNode | null): string {
+  if (node === null) {
+    return "(deleted)";
+  }
+  return node.kind === "value" ? shortText(node.value) : "";
 }

@@ -5,7 +5,7 @@ import { withLastingStore, type ConnectOptions } from "../client/connect.ts";
 import { StopSignal } from "../stop-signal.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
-import { keyName, shortText } from "./node-text.ts";
+import { keyName, valueText } from "./node-text.ts";
 
 interface WatchCommandOptions extends ConnectOptions, Omit<WatchOptions, "signal" | "timeoutMs"> {
   readonly limit?: number;
@@ -72,6 +72,6 @@ function valueLine({ node }: KvEvent): Buffer[] {
 }
 
 function eventLine(revision: number, { key, node }: KvEvent): string {
-  const value = node === null ? "(deleted)" : node.kind === "value" ? shortText(node.value) : "";
+  const value = valueText(node);
   return `${revision}  ${keyName(key, node?.kind ?? "value")}  ${value}`.trimEnd().concat("\n");
 }

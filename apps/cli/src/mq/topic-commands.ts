@@ -44,7 +44,7 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
       positiveInteger,
     )
     .description("create a topic")
-    .action((name: string, options: SettingFlags) => createTopic(context, name, options));
+    .action((name: string, options: SettingFlags) => changeTopic(context, name, options, true));
   command("list")
     .description("list topics")
     .action((options: AdminCommandOptions) => listTopics(context, options));
@@ -56,7 +56,7 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
     .argument("<topic>", "topic name")
     .option("--replicas <n>", "new replication factor, higher or lower", positiveInteger)
     .description("change a topic's retention or replication factor, or add partitions")
-    .action((name: string, options: SettingFlags) => alterTopic(context, name, options));
+    .action((name: string, options: SettingFlags) => changeTopic(context, name, options, false));
   command("trim")
     .argument("<topic>", "topic name")
     .requiredOption("--partition <n>", "partition number", wholeNumber)
@@ -141,30 +141,21 @@ function settingsOf(flags: SettingFlags): Partial<PartitionOptions> {
   });
 }
 
-async function createTopic(context: CliContext, name: string, flags: SettingFlags): Promise<void> {
-  const { partitions, replicas } = flags;
-  await withTopics(context, flags, false, (topics) =>
-    topics.create({ name, partitions, replicas, options: settingsOf(flags) }),
-  );
-  await showTopic(context, name, flags);
-}
-
-async function alterTopic(context: CliContext, name: string, flags: SettingFlags): Promise<void> {
-  const { partitions, replicas } = flags;
-  await withTopics(context, flags, false, (topics) =>
-    topics.alter(name, { partitions, replicas, options: settingsOf(flags) }),
-  );
-  await showTopic(context, name, flags);
-}
-
-async function showTopic(
+/** Creates or alters a topic, and shows the result. */
+async function changeTopic(
   context: CliContext,
   name: string,
-  options: AdminCommandOptions,
+  flags: SettingFlags,
+  isNew: boolean,
 ): Promise<void> {
-  const listed = await withTopics(context, options, true, (topics) => topics.get(name));
-  await printTopics(context, options, [listed]);
-  await checkPlacement(context, options, listed.entry.groups);
+  const { partitions, replicas } = flags;
+  const change = { partitions, replicas, options: settingsOf(flags) };
+  await withTopics(context, flags, false, (topics) =>
+    isNew ? topics.create({ name, ...change }) : topics.alter(name, change),
+  );
+  const listed = await withTopics(context, flags, true, (topics) => topics.get(name));
+  await printTopics(context, flags, [listed]);
+  await checkPlacement(context, flags, listed.entry.groups);
 }
 
 async function listTopics(context: CliContext, options: AdminCommandOptions): Promise<void> {

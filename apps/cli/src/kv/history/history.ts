@@ -5,7 +5,7 @@ import type { CliContext } from "../../cli-context.ts";
 import { withLastingStore, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../../output.ts";
 import { print } from "../../terminal.ts";
-import { keyName, shortText } from "../node-text.ts";
+import { keyName, valueText } from "../node-text.ts";
 import { currentRevision } from "./tree-state.ts";
 
 interface HistoryOptions extends ConnectOptions {
@@ -81,7 +81,7 @@ function eventJson({ revision, key, node }: PastEvent): object {
 }
 
 function eventRow({ revision, key, node }: PastEvent): (string | number)[] {
-  const value = node === null ? "(deleted)" : node.kind === "value" ? shortText(node.value) : "";
+  const value = valueText(node);
   const written = node === null ? "" : new Date(node.updatedMs).toISOString();
   return [revision, written, keyName(key, node?.kind ?? "value"), value];
 }
