@@ -1,9 +1,8 @@
 import { Command } from "commander";
 import { allCommand } from "./suites/all-bench.ts";
-import { common, fail, MissingError, Workload } from "./harness/workload.ts";
-import { compareWithEtcd, type CompareOptions } from "./peers/compare-etcd.ts";
+import { common, fail, Workload } from "./harness/workload.ts";
+import { compareWithEtcd } from "./peers/compare-etcd.ts";
 import { runCrashBench, type CrashOptions } from "./kv/crash-bench.ts";
-import { ETCD_MISSING } from "./peers/etcd-target.ts";
 import { groupsCommand } from "./raft/groups-command.ts";
 import { runKvBench, type KvBenchOptions } from "./kv/kv-bench.ts";
 import { keysCommand } from "./kv/keys-bench.ts";
@@ -31,7 +30,6 @@ import { pollsCommand } from "./kv/polls-bench.ts";
 import { watchCommand } from "./kv/watch-bench.ts";
 import { storeCommand } from "./raft/store-bench.ts";
 import { workersCommand } from "./raft/workers-bench.ts";
-import { isInstalled } from "./peers/peer-servers.ts";
 import { formatComparison } from "./peers/comparison.ts";
 import { compareFailoverCommand } from "./peers/compare-failover.ts";
 
@@ -113,12 +111,7 @@ function compareCommand(): Command {
     .count("--keys <n>", "number of distinct keys", 10_000)
     .count("--nodes <n>", "number of server processes per side", 1)
     .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
-    .runs((flags: CompareOptions) => {
-      if (!isInstalled("etcd")) {
-        throw new MissingError(ETCD_MISSING);
-      }
-      return compareWithEtcd(flags);
-    }, formatComparison);
+    .runs(compareWithEtcd, formatComparison);
   return new Command("compare")
     .description("compare dt with another system in the same run")
     .addCommand(etcd)

@@ -50,3 +50,10 @@ export async function warmUpWith(
     await step();
   }
 }
+
+/** The flags that `common` declares. */
+export interface CommonOptions extends Timed {
+  readonly inFlight: number;
+  readonly directory: string;
+  readonly nodeFlags: readonly string[];
+}

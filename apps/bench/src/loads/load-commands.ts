@@ -1,27 +1,12 @@
 import { Command, Option } from "commander";
-import { common, MissingError, type Workload } from "../harness/workload.ts";
+import { common, type Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";
-import { ETCD_MISSING } from "../peers/etcd-target.ts";
-import { NATS_MISSING } from "../peers/nats-target.ts";
-import { isInstalled } from "../peers/peer-servers.ts";
+import { requireInstalled } from "../peers/peer-servers.ts";
 import { REDIS_PROGRAM } from "../peers/redis-target.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
 import { footprintLoad, kafkaLoad, tailLoad } from "./queue-loads.ts";
 import { roundsLoad } from "./rounds-load.ts";
 import { connectionsLoad, etcdLoad, groupsLoad } from "./store-loads.ts";
-
-/** The server that `--peer` starts, and the message if it is not installed. */
-interface Peer {
-  readonly program: string;
-  readonly missing: string;
-}
-
-const ETCD: Peer = { program: "etcd", missing: ETCD_MISSING };
-const NATS: Peer = { program: "nats-server", missing: NATS_MISSING };
-const REDIS: Peer = {
-  program: REDIS_PROGRAM,
-  missing: `${REDIS_PROGRAM} is not installed. On Debian: apt-get install redis-server`,
-};
 
 export function loadCommand(): Command {
   const partitions = ["--partitions <n>", "number of partitions"] as const;
@@ -32,7 +17,7 @@ export function loadCommand(): Command {
     withLoad(
       common("connections", "one put in flight on each connection", 100),
       connectionsLoad,
-      REDIS,
+      REDIS_PROGRAM,
     ).addOption(
       new Option("--peer", "start one Redis server instead of dt")
         .default(false)
@@ -54,7 +39,7 @@ export function loadCommand(): Command {
         "one per partition, always",
       ),
       roundsLoad,
-      NATS,
+      "nats-server",
     )
       .count(...partitions, 100)
       .option(
@@ -82,7 +67,7 @@ export function loadCommand(): Command {
     withLoad(
       common("etcd", "etcd's Go client; needs Debian's golang-go and golang-etcd-server-dev", 200),
       etcdLoad,
-      ETCD,
+      "etcd",
     )
       .choice("--op <op>", "update compares and puts; list reads 100 keys", [
         "put",
@@ -101,15 +86,15 @@ export function loadCommand(): Command {
 function withLoad(
   command: Workload,
   run: (options: never) => Promise<LoadResult>,
-  peer?: Peer,
+  peer?: string,
 ): Workload {
   return command
     .count("--nodes <n>", "number of server processes to start", 3)
     .valueSize()
     .option("--servers <commit>", "run the servers of another commit")
     .runs(async (options: LoadOptions & { readonly peer?: boolean; readonly output: string }) => {
-      if (options.peer === true && peer !== undefined && !isInstalled(peer.program)) {
-        throw new MissingError(peer.missing);
+      if (options.peer === true && peer !== undefined) {
+        requireInstalled(peer);
       }
       const { output: _output, directory: _directory, nodeFlags: _nodeFlags, ...config } = options;
       const result = await run(options as never);

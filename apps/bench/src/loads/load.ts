@@ -7,19 +7,15 @@ import type * as Prepare from "@dt/server/prepare";
 import { runClosedLoop, type Operation } from "../harness/closed-loop.ts";
 import { MachineShare } from "../harness/process-usage.ts";
 import { figuresOf, type Figures, type Scalar } from "../harness/report.ts";
-import { timing, type Timed, type WarmUp } from "../harness/rounds.ts";
+import { timing, type Timed, type CommonOptions } from "../harness/rounds.ts";
 import { KvTarget } from "../kv-target.ts";
 import { buildOther } from "../suites/other-build.ts";
 
-export interface LoadOptions extends WarmUp {
+export interface LoadOptions extends CommonOptions {
   readonly nodes: number;
-  readonly inFlight: number;
-  readonly seconds: number;
   readonly valueSize: number;
   /** The commit whose servers get the load. Default: this build. */
   readonly servers?: string;
-  readonly directory: string;
-  readonly nodeFlags: readonly string[];
 }
 
 export interface LoadResult extends Figures {

@@ -17,13 +17,8 @@ export interface LogGroupsOptions extends LogBenchOptions {
   readonly sync: "shared" | "direct";
 }
 
-/** The totals of all logs of one side in one time slice. */
-interface Slice {
+interface Slice extends Omit<Appended, "flushes" | "bytes"> {
   readonly opsPerSec: number;
-  readonly entries: number;
-  readonly writes: number;
-  readonly seconds: number;
-  readonly cpuUs: number;
 }
 
 /** Short enough that background load affects both sides, but long compared with a sync of all segments. */

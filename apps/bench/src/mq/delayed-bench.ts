@@ -4,14 +4,14 @@ import { describeEnvironment } from "../harness/environment.ts";
 import { runOpenLoop } from "../harness/open-loop.ts";
 import { MachineShare, largestMiB } from "../harness/process-usage.ts";
 import type { Report } from "../harness/report.ts";
-import { timing, type WarmUp } from "../harness/rounds.ts";
+import { timing, type CommonOptions } from "../harness/rounds.ts";
 import { KvTarget } from "../kv-target.ts";
 import { TOPIC } from "./mq-load.ts";
 
 const DAY_MS = 86_400_000;
 const BATCH = 2000;
 
-export interface DelayedBenchOptions extends WarmUp {
+export interface DelayedBenchOptions extends CommonOptions {
   /** The number of delayed jobs. */
   readonly jobs: number;
   /** Jobs without a delay per second. */
@@ -19,10 +19,7 @@ export interface DelayedBenchOptions extends WarmUp {
   /** The worker's concurrency. */
   readonly inFlight: number;
   readonly messageSize: number;
-  readonly seconds: number;
   readonly nodes: number;
-  readonly directory: string;
-  readonly nodeFlags: readonly string[];
 }
 
 /** Times jobs from their send to the start of their handler, in a partition full of jobs that are due tomorrow. */

@@ -1,14 +1,8 @@
-import { common, MissingError, type Workload } from "../harness/workload.ts";
+import { common, type Workload } from "../harness/workload.ts";
 import { compareWithDisk } from "../peers/compare-disk.ts";
-import {
-  compareWithNats,
-  NATS_OPERATIONS,
-  type CompareNatsOptions,
-} from "../peers/compare-nats.ts";
+import { compareWithNats, NATS_OPERATIONS } from "../peers/compare-nats.ts";
 import { MQ_OPERATIONS, runMqBench, type MqOperation, type MqBenchOptions } from "./mq-bench.ts";
 import { runMqFailover } from "./mq-failover.ts";
-import { NATS_MISSING } from "../peers/nats-target.ts";
-import { isInstalled } from "../peers/peer-servers.ts";
 import { formatComparison } from "../peers/comparison.ts";
 
 interface MqFlags extends Omit<MqBenchOptions, "inFlight" | "rate" | "replicas" | "nodes"> {
@@ -94,10 +88,5 @@ export function compareNatsCommand(): Workload {
     .count("--messages <n>", "number of messages to consume", 1_000_000)
     .option("--cold", "read from disk instead of the page cache", false)
     .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
-    .runs((options: CompareNatsOptions) => {
-      if (!isInstalled("nats-server")) {
-        throw new MissingError(NATS_MISSING);
-      }
-      return compareWithNats(options);
-    }, formatComparison);
+    .runs(compareWithNats, formatComparison);
 }

@@ -11,14 +11,14 @@ import {
   type Run,
 } from "./comparison.ts";
 import { REDIS_PROGRAM, redisMissing, RedisTarget, redisVersion } from "./redis-target.ts";
-import type { WarmUp } from "../harness/rounds.ts";
+import type { CommonOptions } from "../harness/rounds.ts";
 
 /** BullMQ is a development dependency. This keeps it out of the bundle. */
 const require = createRequire(import.meta.url);
 
 const PRIORITIES = ["urgent", "high", "normal", "low"] as const;
 
-export interface CompareBullMqOptions extends WarmUp {
+export interface CompareBullMqOptions extends CommonOptions {
   readonly messageSize: number;
   /** The jobs that have been sent and have not started. */
   readonly inFlight: number;
@@ -27,11 +27,8 @@ export interface CompareBullMqOptions extends WarmUp {
   readonly concurrency: number;
   /** Gives each job one of four priorities and an id that is unique while the job is unfinished. */
   readonly priorities?: boolean;
-  readonly seconds: number;
   readonly rounds: number;
   readonly redisServer: string;
-  readonly directory: string;
-  readonly nodeFlags: readonly string[];
 }
 
 interface Payload {
@@ -65,8 +62,6 @@ export function compareWithBullMq(options: CompareBullMqOptions): Promise<Compar
       rounds,
       peer,
     },
-    fsync: "fsync",
-    rounds,
     ours: () => measureOurs(options),
     peer: () => measurePeer(options),
   });

@@ -26,8 +26,6 @@ export function compareWithDisk(options: CompareDiskOptions): Promise<Comparison
       rounds,
       peer: `plain writers of synced MiB: ${replicas}`,
     },
-    fsync: "fsync",
-    rounds,
     ours: () => measureOurs({ ...options, op: "produce", messages: 0, cold: false }),
     peer: async () => {
       await warmUpWith(options, 0, () =>

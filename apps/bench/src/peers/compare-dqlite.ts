@@ -16,7 +16,7 @@ import {
   type Run,
 } from "./comparison.ts";
 import { isInstalled, PeerServers } from "./peer-servers.ts";
-import type { WarmUp } from "../harness/rounds.ts";
+import type { CommonOptions } from "../harness/rounds.ts";
 
 const PROGRAM = "dqlite-benchmark";
 const NODES = 3;
@@ -26,14 +26,10 @@ const KEY_BYTES = 36;
 /** The errors of the writes that are in flight when dqlite's benchmark ends. */
 const INTERRUPTED = /deadline exceeded|i\/o timeout/u;
 
-interface CompareDqliteOptions extends WarmUp {
+interface CompareDqliteOptions extends CommonOptions {
   readonly valueSize: number;
-  readonly inFlight: number;
   readonly peerInFlight: number;
-  readonly seconds: number;
   readonly rounds: number;
-  readonly directory: string;
-  readonly nodeFlags: readonly string[];
 }
 
 export function compareDqliteCommand(): Workload {
@@ -63,8 +59,6 @@ export function compareWithDqlite(options: CompareDqliteOptions): Promise<Compar
   return compareRounds({
     workload: "service write",
     config: { nodes: NODES, valueSize, inFlight, peerInFlight, seconds, rounds, peer: PROGRAM },
-    fsync: "fsync",
-    rounds,
     ours: () => measureOurs(options),
     peer: () => DqliteNodes.measure(options),
   });

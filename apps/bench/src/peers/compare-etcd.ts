@@ -5,28 +5,7 @@ import { EtcdTarget } from "./etcd-target.ts";
 import { keyCycle, keyNames } from "../kv/key-names.ts";
 import { KvTarget } from "../kv-target.ts";
 import { timing, type WarmUp } from "../harness/rounds.ts";
-
-/** Writes that complete when another connection receives their event. Each slot has its own key. */
-class WatchedPuts {
-  readonly #put: (key: string) => Promise<unknown>;
-  readonly #waiting = new Map<string, () => void>();
-
-  constructor(put: (key: string) => Promise<unknown>) {
-    this.#put = put;
-  }
-
-  /** Called when the watch receives a write to `key`. */
-  readonly onEvent = (key: string): void => {
-    this.#waiting.get(key)?.();
-  };
-
-  readonly operation: Operation = (slot) =>
-    new Promise<void>((resolve, reject) => {
-      const key = `${WATCHED_PREFIX}slot-${slot}`;
-      this.#waiting.set(key, resolve);
-      this.#put(key).catch(reject);
-    });
-}
+import { requireInstalled } from "./peer-servers.ts";
 
 const WATCHED_PREFIX = "bench/";
 
@@ -46,6 +25,7 @@ export interface CompareOptions extends WarmUp {
 
 /** Runs the same writes against dt and etcd in alternating rounds. */
 export function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
+  requireInstalled("etcd");
   const { op, nodes, valueSize, inFlight, seconds, rounds, directory } = options;
   const keys = op === "watch" ? inFlight : options.keys;
   const names = keyNames(keys);
@@ -69,8 +49,6 @@ export function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
       keys,
       peer: `etcd, grpc-js client over 16 connections${op === "watch" ? ", watch at one node" : ""}`,
     },
-    fsync: "fsync",
-    rounds,
     ours: async () => {
       await using target = await KvTarget.open({ nodes, directory });
       return await measure(target, (key) => target.kv.put(key, value));
@@ -82,12 +60,17 @@ export function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
   });
 }
 
-/** Returns an operation that completes when a watch on the target receives the put. */
+/** Returns an operation that puts the key of its slot, and waits for the watch event. */
 async function watched(
   target: Pick<KvTarget | EtcdTarget, "watch">,
   put: (key: string) => Promise<unknown>,
 ): Promise<Operation> {
-  const puts = new WatchedPuts(put);
-  await target.watch(WATCHED_PREFIX, puts.onEvent);
-  return puts.operation;
+  const waiting = new Map<string, () => void>();
+  await target.watch(WATCHED_PREFIX, (key) => waiting.get(key)?.());
+  return (slot) =>
+    new Promise<void>((resolve, reject) => {
+      const key = `${WATCHED_PREFIX}slot-${slot}`;
+      waiting.set(key, resolve);
+      put(key).catch(reject);
+    });
 }

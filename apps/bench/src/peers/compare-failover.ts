@@ -3,10 +3,10 @@ import { formatResult, type OutputFormat } from "../harness/report.ts";
 import { runRounds, warmUpMs, type WarmUp } from "../harness/rounds.ts";
 import { median, rounded } from "../harness/statistics.ts";
 import { pause, poll } from "../harness/wait.ts";
-import { MissingError, Workload } from "../harness/workload.ts";
+import { Workload } from "../harness/workload.ts";
 import { KvTarget } from "../kv-target.ts";
-import { ETCD_MISSING, EtcdTarget } from "./etcd-target.ts";
-import { isInstalled } from "./peer-servers.ts";
+import { EtcdTarget } from "./etcd-target.ts";
+import { requireInstalled } from "./peer-servers.ts";
 
 const NODES = 3;
 const INTERVAL_MS = 10;
@@ -54,9 +54,7 @@ function format(result: FailoverComparison, output: OutputFormat): string {
 
 /** Each round starts a new cluster with default settings. */
 export async function compareFailover(options: FailoverOptions): Promise<FailoverComparison> {
-  if (!isInstalled("etcd")) {
-    throw new MissingError(ETCD_MISSING);
-  }
+  requireInstalled("etcd");
   const { rounds, directory } = options;
   const beforeMs = warmUpMs(options, 2000);
   const measureOurs = async (): Promise<number> => {

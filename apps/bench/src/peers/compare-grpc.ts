@@ -16,7 +16,6 @@ export function compareWithGrpc(options: CompareGrpcOptions): Promise<Comparison
     workload: "echo",
     config: { size, inFlight, seconds, rounds, peer: "@grpc/grpc-js, one channel" },
     fsync: "none",
-    rounds,
     ours: () => runEcho("rpc", { ...options, groups: 0 }),
     peer: () => runEcho("grpc", { ...options, groups: 0 }),
   });

@@ -12,6 +12,7 @@ import { execFileSync } from "node:child_process";
 import { createScratch } from "../harness/scratch.ts";
 import { throughputOnly } from "../harness/report.ts";
 import { warmUpWith, type WarmUp } from "../harness/rounds.ts";
+import { requireInstalled } from "./peer-servers.ts";
 
 export const NATS_OPERATIONS = ["produce", "consume", "work"] as const;
 type NatsOperation = (typeof NATS_OPERATIONS)[number];
@@ -38,6 +39,7 @@ export interface CompareNatsOptions extends WarmUp {
 
 /** Runs the same messages through a topic and through NATS JetStream in alternating rounds. */
 export async function compareWithNats(options: CompareNatsOptions): Promise<Comparison> {
+  requireInstalled("nats-server");
   const { op, replicas, messageSize, batch, inFlight, seconds, rounds, messages, cold } = options;
   using scratch = createScratch(options.directory, "compare");
   const inScratch = { ...options, directory: scratch.path };
@@ -52,7 +54,6 @@ export async function compareWithNats(options: CompareNatsOptions): Promise<Comp
       peer: "nats-server, JetStream on files, which does not sync",
     },
     fsync: "fsync; the peer none",
-    rounds,
     ours: () => measureOurs(inScratch),
     peer: () => measurePeer(inScratch),
   });

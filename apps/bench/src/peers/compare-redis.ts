@@ -9,7 +9,7 @@ import { KvTarget } from "../kv-target.ts";
 import { RedisTarget, REDIS_PROGRAM, redisMissing, redisVersion } from "./redis-target.ts";
 import { prepareLoad, STORE_OPERATIONS, type Store, type StoreOperation } from "./store-load.ts";
 import { common, MissingError, type Workload } from "../harness/workload.ts";
-import type { WarmUp } from "../harness/rounds.ts";
+import type { CommonOptions } from "../harness/rounds.ts";
 
 /** Roughly how much Redis reads from one connection between two syncs. */
 const READ_BYTES = 16 * 1024;
@@ -18,10 +18,9 @@ const REQUEST_BYTES = 64;
 /** More connections cost the client more than they save the server. */
 const MAX_CONNECTIONS = 16;
 
-export interface CompareRedisOptions extends WarmUp {
+export interface CompareRedisOptions extends CommonOptions {
   readonly op: StoreOperation;
   readonly valueSize: number;
-  readonly inFlight: number;
   readonly keys: number;
   /** The duration of each round in seconds. */
   readonly seconds: number;
@@ -34,7 +33,6 @@ export interface CompareRedisOptions extends WarmUp {
   /** The Redis executable. `peerVersion` is its version. */
   readonly redisServer: string;
   readonly peerVersion: string;
-  readonly directory: string;
   /** Node.js flags for the dt server. */
   readonly nodeFlags: readonly string[];
 }
@@ -57,8 +55,6 @@ export function compareWithRedis(options: CompareRedisOptions): Promise<Comparis
       peerVersion,
       peerConnections: connections,
     },
-    fsync: "fsync",
-    rounds,
     ours: () => measureOurs(options),
     peer: () => measurePeer(options, connections),
   });

@@ -29,18 +29,17 @@ export interface Comparison {
 
 export interface Rounds {
   readonly workload: string;
-  readonly config: Readonly<Record<string, string | number | boolean>>;
-  /** The durability of an acknowledged operation: "fsync" or "none". */
-  readonly fsync: string;
-  readonly rounds: number;
+  readonly config: Comparison["config"] & { readonly rounds: number };
+  /** The durability of an acknowledged operation: "fsync", which is the default, or "none". */
+  readonly fsync?: string;
   readonly ours: () => Promise<Run>;
   readonly peer: () => Promise<Run>;
 }
 
 /** Measures both sides in alternating rounds and compares their medians. */
 export async function compareRounds(options: Rounds): Promise<Comparison> {
-  const { workload, config, fsync, rounds, ours, peer } = options;
-  const runs = await runRounds(rounds, [ours, peer], (measure) => measure());
+  const { workload, config, fsync = "fsync", ours, peer } = options;
+  const runs = await runRounds(config.rounds, [ours, peer], (measure) => measure());
   const [a, b] = [medianOf(runs[0]), medianOf(runs[1])];
   const othersCores = runs.flat().flatMap((run) => run.othersCores ?? []);
   return {

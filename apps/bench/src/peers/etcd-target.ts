@@ -1,13 +1,11 @@
 import { join } from "node:path";
 import { BinaryWriter, BinaryReader } from "@dt/codec";
+import { settled } from "@dt/codec/internal";
 import { freePorts } from "@dt/raft/testing";
 import type { Client } from "@grpc/grpc-js";
 import { grpc } from "./grpc.ts";
 import { poll } from "../harness/wait.ts";
 import { PeerServers } from "./peer-servers.ts";
-
-export const ETCD_MISSING =
-  "etcd is not installed. On Debian: apt-get install etcd-server etcd-client";
 
 const READY_TIMEOUT_MS = 15_000;
 /** The number of connections. With etcd's defaults, each carries at most 100 concurrent streams. */
@@ -19,10 +17,6 @@ interface PutRequest {
   readonly key: string;
   readonly value: Buffer;
 }
-
-type PutResponse = Readonly<Record<string, never>>;
-
-const EMPTY_RESPONSE: PutResponse = Object.freeze({});
 
 /** An etcd cluster on loopback with default settings, which sync every write. It is accessed over gRPC. */
 export class EtcdTarget extends PeerServers {
@@ -41,21 +35,16 @@ export class EtcdTarget extends PeerServers {
 
   put(key: string, value: Buffer): Promise<void> {
     const client = this.#clients[this.#next++ % this.#clients.length];
-    return new Promise((resolve, reject) => {
-      client?.makeUnaryRequest<PutRequest, PutResponse>(
+    // The response is ignored, but null would count as a missing response.
+    return settled((done) =>
+      client?.makeUnaryRequest(
         PUT_PATH,
         encodePut,
-        decodeResponse,
+        () => true,
         { key, value },
-        (error) => {
-          if (error === null) {
-            resolve();
-          } else {
-            reject(error);
-          }
-        },
-      );
-    });
+        (error) => done(error),
+      ),
+    );
   }
 
   /** Undefined during an election. */
@@ -129,11 +118,6 @@ function encodePut(request: PutRequest): Buffer {
   const writer = new BinaryWriter();
   const bytes = writer.uint32(10).string(request.key).uint32(18).bytes(request.value).finish();
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
-/** The response is ignored, but null would count as a missing response. */
-function decodeResponse(): PutResponse {
-  return EMPTY_RESPONSE;
 }
 
 const WATCH_PATH = "/etcdserverpb.Watch/Watch";

@@ -4,8 +4,6 @@ import { NatsConnection } from "./nats-connection.ts";
 import { poll } from "../harness/wait.ts";
 import { PeerServers } from "./peer-servers.ts";
 
-export const NATS_MISSING = "nats-server is not installed. On Debian: apt-get install nats-server";
-
 const READY_TIMEOUT_MS = 30_000;
 const API_TIMEOUT_MS = 2000;
 /** JetStream can drop a message without a response while a stream has no leader. */

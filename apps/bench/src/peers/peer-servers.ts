@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { createScratch, type Scratch } from "../harness/scratch.ts";
+import { MissingError } from "../harness/workload.ts";
 
 export function isInstalled(program: string, flag: string = "--version"): boolean {
   return spawnSync(program, [flag], { stdio: "ignore" }).status === 0;
@@ -56,5 +57,13 @@ export abstract class PeerServers {
       await this.close();
       throw error;
     }
+  }
+}
+
+/** Throws a MissingError that names the Debian packages. */
+export function requireInstalled(program: string): void {
+  if (!isInstalled(program)) {
+    const packages = program === "etcd" ? "etcd-server etcd-client" : program;
+    throw new MissingError(`${program} is not installed. On Debian: apt-get install ${packages}`);
   }
 }

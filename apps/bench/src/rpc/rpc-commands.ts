@@ -1,10 +1,8 @@
-import { openFilesLimit } from "@dt/rpc";
-import { common, MissingError, Workload } from "../harness/workload.ts";
+import { common, Workload } from "../harness/workload.ts";
 import { compareWithGrpc } from "../peers/compare-grpc.ts";
-import { openFilesProblem } from "./idle/open-files.ts";
 import { grouped, type OutputFormat } from "../harness/report.ts";
 import { runRpcBench } from "./rpc-bench.ts";
-import { runIdleBench } from "./idle/rpc-idle-bench.ts";
+import { runIdleBench, type IdleBenchOptions } from "./idle/rpc-idle-bench.ts";
 import { runSoakBench, type SoakPoint } from "./soak/rpc-soak-bench.ts";
 import { formatComparison } from "../peers/comparison.ts";
 
@@ -22,27 +20,16 @@ function rpcCommand(): Workload {
     .runs(runRpcBench);
 }
 
-interface IdleFlags {
-  readonly connections: number;
-  readonly seconds: number;
-  readonly output: OutputFormat;
-}
-
 function idleCommand(): Workload {
   return new Workload("rpc-idle", "measure the memory and traffic of many idle connections")
     .count("--connections <n>", "number of connections", 10_000)
     .duration("--seconds <s>", "how long the connections stay idle", 30)
     .output()
-    .runs((options: IdleFlags) => {
-      const problem = openFilesProblem(options.connections, openFilesLimit());
-      if (problem !== null) {
-        throw new MissingError(problem);
-      }
-      return runIdleBench(options);
-    });
+    .runs(runIdleBench);
 }
 
-interface SoakFlags extends IdleFlags {
+interface SoakFlags extends IdleBenchOptions {
+  readonly output: OutputFormat;
   readonly size: number;
   readonly load: number;
   readonly cutEvery: number;

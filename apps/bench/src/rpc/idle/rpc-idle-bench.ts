@@ -1,6 +1,7 @@
 import type { HostPort } from "@dt/codec/internal";
 import { openFilesLimit } from "@dt/rpc";
 import { BenchChild } from "../../harness/bench-child.ts";
+import { MissingError } from "../../harness/workload.ts";
 import type {} from "../echo/echo-caller.ts";
 import { describeEnvironment, type Environment } from "../../harness/environment.ts";
 import type { MemorySample } from "../../harness/memory-sample.ts";
@@ -59,7 +60,7 @@ export async function runIdleBench(options: IdleBenchOptions): Promise<IdleRepor
   const { connections, seconds } = options;
   const problem = openFilesProblem(connections, openFilesLimit());
   if (problem !== null) {
-    throw new Error(problem);
+    throw new MissingError(problem);
   }
   await using server = new BenchChild("rpc/idle/rpc-idle-server", {}, FLAGS);
   const address = await server.next<HostPort>();

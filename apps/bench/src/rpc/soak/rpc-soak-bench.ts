@@ -91,15 +91,16 @@ export async function runSoakBench(options: SoakOptions): Promise<SoakReport> {
   const curve = await follow(server, client, options);
   const end = await client.ask<SoakClientSample>("finish");
   const serverEnd = await server.ask<SoakServerSample>("sample");
+  const { memory, ...tally } = end;
   return {
     workload: "rpc soak",
     seconds,
     connections,
     ratePerSec,
     cuts: curve.at(-1)?.cuts ?? 0,
-    tally: countsOf(end),
+    tally,
     curve,
-    clientHeapAtEndBytes: end.memory.heapBytes,
+    clientHeapAtEndBytes: memory.heapBytes,
     environment: describeEnvironment("none"),
     problems: [
       ...outcomeProblems(end, serverEnd),
@@ -145,11 +146,6 @@ async function follow(
     onSample(sample);
   }
   return curve;
-}
-
-function countsOf(end: SoakClientSample): SoakCounts {
-  const { started, replied, failed, wrong, promisesChecked, promisesBroken } = end;
-  return { started, replied, failed, wrong, promisesChecked, promisesBroken };
 }
 
 function outcomeProblems(end: SoakClientSample, server: SoakServerSample): string[] {
