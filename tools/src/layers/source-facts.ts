@@ -28,7 +28,7 @@ interface FunctionNode {
 /** Extracts the imports and impure constructs from one TypeScript file. */
 export function readSourceFacts(file: string, text: string): SourceFacts {
   const { program, errors } = parseSync(file, text);
-  const lineAt = lineFinder(text);
+  const lineAt = (offset: number): number => text.slice(0, offset).split("\n").length;
   const imports: ImportSite[] = [];
   const impure: ImpureSite[] = [];
 
@@ -100,25 +100,4 @@ function literalText(node: object): string | null {
     return quasis.length === 1 ? (quasis[0]?.value.cooked ?? null) : null;
   }
   return null;
-}
-
-/** Returns a function that maps offsets, in any order, to line numbers. */
-function lineFinder(text: string): (offset: number) => number {
-  const lineStarts = [0];
-  for (let at = text.indexOf("\n"); at !== -1; at = text.indexOf("\n", at + 1)) {
-    lineStarts.push(at + 1);
-  }
-  return (offset) => {
-    let low = 0;
-    let high = lineStarts.length;
-    while (high - low > 1) {
-      const middle = (low + high) >>> 1;
-      if ((lineStarts[middle] ?? 0) <= offset) {
-        low = middle;
-      } else {
-        high = middle;
-      }
-    }
-    return low + 1;
-  };
 }

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { existsSync, readFileSync, globSync } from "node:fs";
 import { join, posix } from "node:path";
 
 export const SCOPE = "@dt/";
@@ -28,17 +28,12 @@ export interface Workspace {
 
 /** Reads every workspace under `root`: packages first, then apps, the test kit and tools. */
 export function readWorkspaces(root: string): Workspace[] {
-  const dirs: { dir: string; kind: Workspace["kind"] }[] = [];
-  for (const name of listFolders(join(root, "packages"))) {
-    dirs.push({ dir: `packages/${name}`, kind: "package" });
-  }
-  for (const name of listFolders(join(root, "apps"))) {
-    dirs.push({ dir: `apps/${name}`, kind: "program" });
-  }
-  dirs.push({ dir: "test-kit", kind: "package" }, { dir: "tools", kind: "program" });
-  return dirs
-    .filter(({ dir }) => existsSync(join(root, dir, "package.json")))
-    .map(({ dir, kind }) => readWorkspace(root, dir, kind));
+  return ["packages/*", "apps/*", "test-kit", "tools"].flatMap((pattern) => {
+    const kind = pattern === "apps/*" || pattern === "tools" ? "program" : "package";
+    return find(root, `${pattern}/package.json`).map((file) =>
+      readWorkspace(root, posix.dirname(file), kind),
+    );
+  });
 }
 
 function readWorkspace(root: string, dir: string, kind: Workspace["kind"]): Workspace {
@@ -52,7 +47,7 @@ function readWorkspace(root: string, dir: string, kind: Workspace["kind"]): Work
     ),
     devDependencies: ownDependencies(manifest, "devDependencies"),
     references: readReferences(root, dir),
-    sources: listSources(root, dir),
+    sources: find(join(root, dir), "{src,test,testing,bench,examples}/**/*.{ts,tsx}"),
   };
 }
 
@@ -81,28 +76,11 @@ function readReferences(root: string, dir: string): Located[] {
   });
 }
 
-function listSources(root: string, dir: string): string[] {
-  const found: string[] = [];
-  for (const folder of ["src", "test", "testing", "bench", "examples"]) {
-    const path = join(root, dir, folder);
-    if (existsSync(path)) {
-      for (const entry of readdirSync(path, { recursive: true, encoding: "utf8" })) {
-        if (/\.tsx?$/.test(entry) && !entry.endsWith(".d.ts")) {
-          found.push(posix.join(folder, entry.replaceAll("\\", "/")));
-        }
-      }
-    }
-  }
-  return found.toSorted();
-}
-
-function listFolders(path: string): string[] {
-  return existsSync(path)
-    ? readdirSync(path, { withFileTypes: true })
-        .filter((entry) => entry.isDirectory())
-        .map((entry) => entry.name)
-        .toSorted()
-    : [];
+function find(cwd: string, pattern: string): string[] {
+  return globSync(pattern, { cwd })
+    .filter((path) => !path.endsWith(".d.ts"))
+    .map((path) => path.replaceAll("\\", "/"))
+    .toSorted();
 }
 
 /** The line of the first `needle` after `anchor`. */
