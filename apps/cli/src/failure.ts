@@ -130,8 +130,7 @@ export function adviceOn(error: unknown): string | null {
     return "if the node uses TLS, pass the CA certificate with --tls-ca or DT_TLS_CA";
   }
   if (error instanceof KvError && error.fault.code === "DT_KV_RELEASE_INVALID") {
-    // A violation of the schema starts with its release.
-    const isSchema = error.fault.problems.some((problem) => /^release \d+: /u.test(problem));
+    const isSchema = error.fault.violatesSchema === true;
     return `nothing was changed${isSchema ? "; print the schema with dt config schema NAMESPACE" : ""}`;
   }
   const { code, message } = nameCall(error);

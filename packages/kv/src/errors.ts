@@ -67,6 +67,8 @@ export type KvFault =
          */
         | "DT_KV_RELEASE_UNKNOWN";
       readonly problems: readonly string[];
+      /** Set if the problems are violations of the namespace's schema. */
+      readonly violatesSchema?: boolean;
     }
   /** The local settings file is unusable, the settings fail their schema or a health check, the cluster is unavailable, or a namespace does not exist. */
   | {

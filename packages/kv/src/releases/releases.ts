@@ -323,9 +323,10 @@ export class Releases {
       return goal;
     }
     if (current.rollout?.state === "running") {
-      rejectViolations([
-        `release ${current.rollout.release} is still rolling out; wait for it, or roll it back`,
-      ]);
+      rejectViolations(
+        [`release ${current.rollout.release} is still rolling out; wait for it, or roll it back`],
+        false,
+      );
     }
     const running = followersOf(await this.instances());
     if (running.length === 0) {
@@ -334,10 +335,13 @@ export class Releases {
       if (current.rules.length === 0 && isReordered(before, after)) {
         return goal;
       }
-      rejectViolations([
-        `a rolling release needs instances that report their health, and ${this.namespace} has none`,
-        `an instance reports only if it has write permission on ${this.#keys.instances}`,
-      ]);
+      rejectViolations(
+        [
+          `a rolling release needs instances that report their health, and ${this.namespace} has none`,
+          `an instance reports only if it has write permission on ${this.#keys.instances}`,
+        ],
+        false,
+      );
     }
     return nextWave(this.namespace, current, rollout, running);
   }
@@ -493,9 +497,9 @@ function checkNote({ author, onBehalfOf = "", comment = "" }: ReleaseNote): void
   }
 }
 
-function rejectViolations(problems: readonly string[]): void {
+function rejectViolations(problems: readonly string[], violatesSchema: boolean = true): void {
   if (problems.length > 0) {
-    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
+    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems, violatesSchema });
   }
 }
 

@@ -22,7 +22,11 @@ export async function printPreview(
     await print(stream, `${audiences.length > 1 ? heading : ""}${describeValues(changes)}`);
   }
   if (violations.length > 0) {
-    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems: violations });
+    throw new KvError({
+      code: "DT_KV_RELEASE_INVALID",
+      problems: violations,
+      violatesSchema: true,
+    });
   }
   const moves = audiences.filter(({ instances }) => instances.length > 0).map(describeMove);
   const warnings = unmatched.map((rule) => `${describeTarget(rule)} matches no running instance`);
