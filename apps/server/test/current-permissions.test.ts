@@ -91,7 +91,10 @@ async function startCluster(count: number = 3, settings: object = {}) {
     const response = await frames.next();
     frames.socket.destroy();
     const code = response?.readInt16BE(response.length - 18);
-    return code === undefined ? "closed" : code === 0 ? "served" : `error ${code}`;
+    if (code === undefined) {
+      return "closed";
+    }
+    return code === 0 ? "served" : `error ${code}`;
   };
   const readTopic = async (user: string): Promise<typeof SERVED> => ({
     native: await native(user),

@@ -195,7 +195,8 @@ test("aborted calls and malformed messages do not affect other clients", async (
     const streams = Array.from({ length: 40 }, (_, at) => {
       const stream = session.request(head(at % 2 === 0 ? "KV/Range" : "Watch/Watch"));
       stream.on("error", () => {});
-      stream.write(at % 4 === 3 ? Buffer.from("garbage, and more") : at % 2 === 0 ? range : watch);
+      const valid = at % 2 === 0 ? range : watch;
+      stream.write(at % 4 === 3 ? Buffer.from("garbage, and more") : valid);
       return stream;
     });
     for (const [at, stream] of streams.entries()) {

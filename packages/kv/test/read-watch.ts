@@ -18,11 +18,7 @@ export function shortly({ events, revision }: KvChange): readonly unknown[] {
   return [
     revision,
     ...events.map(({ key, node }) =>
-      node === null
-        ? `-${key}`
-        : node.kind === "value"
-          ? `${key}=${String(node.value)}`
-          : `${key}/`,
+      node === null ? `-${key}` : key + (node.kind === "value" ? `=${String(node.value)}` : "/"),
     ),
   ];
 }

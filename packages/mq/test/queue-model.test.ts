@@ -90,12 +90,8 @@ it(
       } else if (kind === "settle" && running().length > 0) {
         const job = running()[pick % running().length]!;
         const pauseMs = pick % 3 === 0 ? delayMs : null;
-        const outcome =
-          pauseMs === null
-            ? {}
-            : pick % 2 === 0
-              ? { error: key }
-              : ({ kind: "postponed" } as const);
+        const paused = pick % 2 === 0 ? { error: key } : ({ kind: "postponed" } as const);
+        const outcome = pauseMs === null ? {} : paused;
         expect(await settle([job.lease!], { pauseMs, ...outcome })).toEqual([]);
         Object.assign(job, { lease: null, dueMs: Date.now() + (pauseMs ?? 0) });
         jobs = pauseMs === null ? without(job) : jobs;

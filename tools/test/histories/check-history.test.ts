@@ -228,7 +228,8 @@ test("accepts histories of simulated groups and rejects them with one stale read
     await groups.play();
     const history = groups.history.calls.map((call): Operation => {
       const { kind, outcome, client, invokedAtMs: start, settledAtMs: end } = call;
-      const ending = outcome === "ok" ? "ok" : outcome === "refused" ? "failed" : "unknown";
+      const failure = outcome === "refused" ? "failed" : "unknown";
+      const ending = outcome === "ok" ? "ok" : failure;
       const head = { client, key: `k${call.key}`, start, end, outcome: ending } as const;
       const found = call.value === 0 ? null : String(call.value);
       return kind === "write"

@@ -14,7 +14,8 @@ function sample(): ProcessMemory {
     1024 * Number(new RegExp(`^${name}:\\s*(\\d+)`, "mu").exec(status)?.[1]);
   const heap = { compiled: 0, young: 0, old: 0 };
   for (const { space_name: name, physical_space_size: bytes } of getHeapSpaceStatistics()) {
-    heap[name.startsWith("code") ? "compiled" : name.startsWith("new") ? "young" : "old"] += bytes;
+    const generation = name.startsWith("new") ? "young" : "old";
+    heap[name.startsWith("code") ? "compiled" : generation] += bytes;
   }
   return {
     peak: field("VmHWM"),

@@ -51,13 +51,14 @@ export async function runMqBench(options: MqBenchOptions): Promise<Report> {
   const rates = await measure(load, options, onMeasure, onEnd);
   await load.close();
   const { op, messageSize, batch, inFlight, partitions, seconds, nodes, endpoints = "" } = options;
+  const pace = options.rate === 0 ? { inFlight } : { rate: options.rate };
   return {
     workload: `mq ${op}`,
     config: {
       messageSize,
       ...(op === "produce" ? { batch } : {}),
       ...(op === "consume" || op === "work" ? { messages: options.messages } : {}),
-      ...(op === "consume" ? {} : options.rate === 0 ? { inFlight } : { rate: options.rate }),
+      ...(op === "consume" ? {} : pace),
       partitions,
       ...(replicas === undefined ? {} : { replicas }),
       seconds,

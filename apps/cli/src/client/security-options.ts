@@ -79,11 +79,10 @@ export function securityFiles(given: SecurityFlags, { cwd, env }: Terminal): str
   return [tlsCa, tlsCert, tlsKey, passwordFile, tokenFile].flatMap((file) => {
     try {
       const found = file === undefined ? null : statSync(resolve(cwd, file));
-      return found === null
-        ? []
-        : found.isFile()
-          ? `${found.ino} ${found.size} ${found.ctimeMs}`
-          : "";
+      if (found === null) {
+        return [];
+      }
+      return found.isFile() ? `${found.ino} ${found.size} ${found.ctimeMs}` : "";
     } catch {
       // Reading the file reports the reason.
       return "";

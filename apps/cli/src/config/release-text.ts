@@ -24,14 +24,17 @@ function describeChange({ key, before, after }: ValueChange): string[] {
     );
   }
   const isRetyped = isText(before) && isText(after) && before.equals(after);
-  const type = (value: Buffer | null = null): string =>
-    !isRetyped
+  const type = (value: Buffer | null = null): string => {
+    if (!isRetyped) {
+      return "";
+    }
+    if ((canonicalOf(before) ?? canonicalOf(after)) !== undefined) {
+      return ` (${canonicalOf(value) === undefined ? "string" : "number"})`;
+    }
+    return (typeOf(before) ?? typeOf(after)) === undefined
       ? ""
-      : (canonicalOf(before) ?? canonicalOf(after)) !== undefined
-        ? ` (${canonicalOf(value) === undefined ? "string" : "number"})`
-        : (typeOf(before) ?? typeOf(after)) === undefined
-          ? ""
-          : ` (${typeOf(value) ?? "untyped"})`;
+      : ` (${typeOf(value) ?? "untyped"})`;
+  };
   const order = (value: Buffer | null = null): string => {
     const sources = overridersOf(value).map((source) => source || "another spelling");
     return isRetyped && sources.length > 0

@@ -175,8 +175,7 @@ async function describeNodes(cluster: Cluster): Promise<string> {
   const rows = cluster.nodes.map((node) => [
     node.nodeId,
     formatAddress(node),
-    node.isRunning ? node.pid : "-",
-    node.isPaused ? "paused" : node.isRunning ? "runs" : "stopped",
+    ...(node.isRunning ? [node.pid, node.isPaused ? "paused" : "runs"] : ["-", "stopped"]),
     node === leader ? "*" : "",
     ...(node.zone === null ? [] : [node.zone]),
   ]);

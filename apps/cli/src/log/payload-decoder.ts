@@ -31,7 +31,8 @@ export async function payloadDecoder(
     if (type === EntryType.level) {
       return readLevel(payload, 0, payload.length);
     }
-    const known = type === EntryType.config ? config : type === EntryType.normal ? normal : null;
+    const ofUser = type === EntryType.normal ? normal : null;
+    const known = type === EntryType.config ? config : ofUser;
     return known === null || payload.length === 0 ? null : decode(known, payload);
   };
 }

@@ -144,7 +144,8 @@ function stateOf(group: LogRepair, found: ReplicaFindings | undefined, isDone: b
         : `the node fetches them from its peers at startup; if no other member has them, ${found?.canStart === true ? "it starts without them, which loses less than --keep-whole" : "see --keep-whole"}`;
     return `entries ${ranges.join(", ")} are corrupt: ${outlook}`;
   }
-  return needsWork(group) ? (isDone ? "repaired" : "needs repair") : "good";
+  const work = isDone ? "repaired" : "needs repair";
+  return needsWork(group) ? work : "good";
 }
 
 /**

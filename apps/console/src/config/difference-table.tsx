@@ -62,5 +62,8 @@ export function DifferenceTable({ differences, from, to }: DifferenceTableProps)
 }
 
 function headingOf(side: number | string, none: string): string {
-  return typeof side === "string" ? side : side === 0 ? none : `Release ${side}`;
+  if (typeof side === "string") {
+    return side;
+  }
+  return side === 0 ? none : `Release ${side}`;
 }

@@ -73,11 +73,13 @@ function Waves({ waves, wave, state }: Rollout) {
   return (
     <ol class="waves" aria-label="Waves">
       {waves.map((percent, at) => {
-        const step = at + 1 < wave ? "reached" : at + 1 > wave ? "pending" : state;
+        const otherStep = at + 1 < wave ? "reached" : "pending";
+        const step = at + 1 === wave ? state : otherStep;
         return (
           <li key={percent} class={step}>
             <strong>
-              {step === "reached" ? <Check /> : step === "failed" ? <X /> : null} {percent} %
+              {step === "reached" ? <Check /> : null}
+              {step === "failed" ? <X /> : null} {percent} %
             </strong>{" "}
             Wave {at + 1}: {step === "pending" && state === "failed" ? "not started" : step}
           </li>
@@ -95,16 +97,22 @@ function Fleet({
   readonly instances: readonly Instance[];
   readonly live: number;
 }) {
-  const stateOf = ({ problem, release, due, starting }: Instance): string =>
-    problem !== null
-      ? "failing"
-      : starting !== undefined
-        ? `starting ${releaseName(starting)}`
-        : release === due
-          ? `on ${releaseName(release)}`
-          : `loading ${releaseName(due)}`;
-  const styleOf = ({ problem, release, due }: Instance): string =>
-    problem !== null ? "bad" : release !== due ? "drafted" : release === live ? "live" : "canary";
+  const stateOf = ({ problem, release, due, starting }: Instance): string => {
+    if (problem !== null) {
+      return "failing";
+    }
+    if (starting !== undefined) {
+      return `starting ${releaseName(starting)}`;
+    }
+    return release === due ? `on ${releaseName(release)}` : `loading ${releaseName(due)}`;
+  };
+  const styleOf = ({ problem, release, due }: Instance): string => {
+    if (problem !== null) {
+      return "bad";
+    }
+    const settled = release === live ? "live" : "canary";
+    return release === due ? settled : "drafted";
+  };
   const groups = [...Map.groupBy(instances, stateOf)].toSorted(([a], [b]) => a.localeCompare(b));
   return (
     <dl class="fleet">

@@ -25,9 +25,7 @@ export function TargetField({ instances, text, hits, onText }: TargetFieldProps)
         </datalist>
         {hits === null
           ? "by label, address or percentage"
-          : hits.length === 0
-            ? "matches no running instance"
-            : `matches ${namesText(hits)}`}
+          : `matches ${hits.length === 0 ? "no running instance" : namesText(hits)}`}
       </p>
       {instances.some((each) => wordsOf(each).length > 0) ? (
         <p class="row">

@@ -45,6 +45,48 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
     ...(key === null ? [] : [["key", key]]),
     ...job.headers.filter(([name]) => !INTERNAL_HEADER.test(name)),
   ];
+  const question = (
+    <p class="banner warning row" role="alert" onKeyDown={onEscape(() => setAsked(false))}>
+      This cannot be undone.
+      <button
+        type="button"
+        class="danger main"
+        disabled={isBusy}
+        onClick={() => {
+          setAsked(false);
+          onAction?.(ending);
+        }}
+      >
+        Yes, {ending} it
+      </button>
+      <button type="button" onClick={() => setAsked(false)} ref={focus}>
+        Keep
+      </button>
+    </p>
+  );
+  const buttons =
+    state === "running" ? (
+      <p class="row">
+        <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
+          <Ban /> Cancel job
+        </button>
+      </p>
+    ) : (
+      <p class="row">
+        <button
+          type="button"
+          disabled={isBusy}
+          onClick={() => onAction?.(isDead ? "retry" : "run")}
+        >
+          {isDead ? <RotateCcw /> : <Play />}
+          {isDead ? "Retry" : "Run now"}
+        </button>
+        <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
+          <Trash2 /> Remove job
+        </button>
+      </p>
+    );
+  const actions = isAsked ? question : buttons;
   return (
     <li>
       <details>
@@ -58,14 +100,7 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
           {progress === null ? null : <Progress json={progress} />}
           <span class="extra">{tries === 0 ? "" : countText(tries, "attempt")}</span>
           {durationMs === undefined ? null : (
-            <span class="duration">
-              took{" "}
-              {durationMs < 1000
-                ? `${durationMs} ms`
-                : durationMs < 10_000
-                  ? `${(durationMs / 1000).toFixed(1)} s`
-                  : durationText(durationMs)}
-            </span>
+            <span class="duration">took {tookText(durationMs)}</span>
           )}
           <span class="when">
             {state === "delayed" || state === "retrying" ? (
@@ -77,45 +112,7 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
             )}
           </span>
         </summary>
-        {onAction === null || isFinished ? null : isAsked ? (
-          <p class="banner warning row" role="alert" onKeyDown={onEscape(() => setAsked(false))}>
-            This cannot be undone.
-            <button
-              type="button"
-              class="danger main"
-              disabled={isBusy}
-              onClick={() => {
-                setAsked(false);
-                onAction(ending);
-              }}
-            >
-              Yes, {ending} it
-            </button>
-            <button type="button" onClick={() => setAsked(false)} ref={focus}>
-              Keep
-            </button>
-          </p>
-        ) : state === "running" ? (
-          <p class="row">
-            <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
-              <Ban /> Cancel job
-            </button>
-          </p>
-        ) : (
-          <p class="row">
-            <button
-              type="button"
-              disabled={isBusy}
-              onClick={() => onAction(isDead ? "retry" : "run")}
-            >
-              {isDead ? <RotateCcw /> : <Play />}
-              {isDead ? "Retry" : "Run now"}
-            </button>
-            <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
-              <Trash2 /> Remove job
-            </button>
-          </p>
-        )}
+        {onAction === null || isFinished ? null : actions}
         <h2>Data</h2>
         <pre tabIndex={0}>{value === null ? <i>no value</i> : readable(value)}</pre>
         {lastError === null ? null : (
@@ -157,4 +154,11 @@ function Progress({ json }: { readonly json: string }) {
   ) : (
     <code class="excerpt">{json}</code>
   );
+}
+
+function tookText(ms: number): string {
+  if (ms < 1000) {
+    return `${ms} ms`;
+  }
+  return ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : durationText(ms);
 }

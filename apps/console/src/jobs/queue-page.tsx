@@ -137,6 +137,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
       </Empty>
     );
   }
+  const noMatch = isDead ? "No dead job matches." : "No job has this id.";
   return (
     <>
       <p class="path">
@@ -212,16 +213,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
           </Confirmation>
         )}
         {isCurrent && jobs.length === 0 && !isPastEnd ? (
-          <Empty
-            icon={Inbox}
-            title={
-              text === ""
-                ? `No ${state} jobs.`
-                : isDead
-                  ? "No dead job matches."
-                  : "No job has this id."
-            }
-          />
+          <Empty icon={Inbox} title={text === "" ? `No ${state} jobs.` : noMatch} />
         ) : null}
         {jobs.length > 1 && (state === "delayed" || state === "retrying") ? (
           <p class="quiet">Each partition's jobs are listed in the order sent, not by due time.</p>

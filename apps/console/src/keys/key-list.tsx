@@ -26,7 +26,8 @@ export function KeyList({ prefix, listing, isFlat, isSearch, pages, onPages }: K
           {entries.length} of {countText(searched, "key")}
           {hasMore ? ". To search the rest, type more or open a subdirectory." : ""}
         </p>
-      ) : entries.length === 0 ? (
+      ) : null}
+      {!isSearch && entries.length === 0 ? (
         <Empty
           icon={FolderOpen}
           title={isFlat ? "No key has this prefix." : "This directory is empty."}

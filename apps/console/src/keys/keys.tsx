@@ -60,7 +60,8 @@ export function Keys({ name: key }: { readonly name: string }) {
       {isAbsent ? <Empty icon={KeyRound} title="This key does not exist." /> : null}
       {isSecret && !reveal ? (
         <p>Drafts and releases can contain secrets, so this value and its history are masked.</p>
-      ) : entry === null ? null : (
+      ) : null}
+      {(isSecret && !reveal) || entry === null ? null : (
         <Value
           entry={entry}
           // The HTTP API cannot keep the lease of a key in a flat store.

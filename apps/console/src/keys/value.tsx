@@ -32,7 +32,8 @@ export function Value({ entry, mayWrite, isStale, onWritten }: ValueProps) {
             {Math.floor((valueBase64.replace(/=+$/u, "").length * 3) / 4).toLocaleString("en")}{" "}
             bytes of binary data. <a href={rawUrl}>Download</a>
           </p>
-        ) : value.length > MOST_SHOWN ? (
+        ) : null}
+        {value !== undefined && value.length > MOST_SHOWN ? (
           <>
             <p>
               The first {MOST_SHOWN.toLocaleString("en")} of {value.length.toLocaleString("en")}{" "}
@@ -42,7 +43,8 @@ export function Value({ entry, mayWrite, isStale, onWritten }: ValueProps) {
               {value.slice(0, MOST_SHOWN)}
             </pre>
           </>
-        ) : (
+        ) : null}
+        {value === undefined || value.length > MOST_SHOWN ? null : (
           <Editor
             entry={entry}
             value={value}

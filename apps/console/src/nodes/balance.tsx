@@ -21,9 +21,8 @@ export function Balance() {
       <button type="button" disabled={isBusy} onClick={showPlan}>
         Show plan
       </button>
-      {plan === null ? null : plan.length === 0 ? (
-        <p>Nothing to move.</p>
-      ) : (
+      {plan?.length === 0 ? <p>Nothing to move.</p> : null}
+      {plan === null || plan.length === 0 ? null : (
         <>
           <ul>
             {plan.map(({ groupId, members, leaderId }, at) => (

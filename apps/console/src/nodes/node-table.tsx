@@ -35,9 +35,7 @@ export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
                   {node.host}:{node.port}
                 </td>
                 <td>
-                  <span
-                    class={`dot ${node.reason === "" ? (node.isDrained ? "drafted" : "live") : "bad"}`}
-                  />
+                  <span class={`dot ${styleOf(node)}`} />
                   {stateOf(node)}
                   {node.own?.alarms.map((alarm) => (
                     <div key={alarm} class="alarm">
@@ -76,4 +74,9 @@ function stateOf({ reason, isDrained, role }: NodeRow): string {
     return `unreachable (${reason})`;
   }
   return [role, ...(isDrained ? ["drained"] : [])].join(", ");
+}
+
+function styleOf({ reason, isDrained }: NodeRow): string {
+  const reachable = isDrained ? "drafted" : "live";
+  return reason === "" ? reachable : "bad";
 }

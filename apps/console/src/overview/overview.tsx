@@ -180,16 +180,15 @@ function Groups({
   readonly overview: OverviewResponse;
 }) {
   const isAway = nodes.some(({ reason }) => reason !== "");
+  const allClear = isAway
+    ? "Apart from the unreachable nodes, no group needs attention. "
+    : "No group needs attention. ";
   return (
     <section>
       <h2>Groups</h2>
       {needy.length === 0 ? null : <GroupTable groups={needy} />}
       <p>
-        {needy.length > 0
-          ? ""
-          : isAway
-            ? "Apart from the unreachable nodes, no group needs attention. "
-            : "No group needs attention. "}
+        {needy.length > 0 ? "" : allClear}
         {lag > 0 ? `The slowest replica is ${lag.toLocaleString("en")} entries behind. ` : ""}
         <a href="#/nodes">
           {groupCount === 1

@@ -32,13 +32,8 @@ export function MessageList({
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
     const [offset, time] = [textField(form, "offset"), textField(form, "time")];
-    show(
-      offset === ""
-        ? time === ""
-          ? null
-          : { time: Date.parse(time) }
-        : { offset: Number(offset) },
-    );
+    const byTime = time === "" ? null : { time: Date.parse(time) };
+    show(offset === "" ? byTime : { offset: Number(offset) });
   };
   const messages = page?.messages ?? [];
   const next = (messages.at(-1)?.offset ?? Infinity) + 1;

@@ -27,6 +27,14 @@ function Topics() {
   if (queue === null) {
     return <Notice error={error} />;
   }
+  const empty =
+    find === "" ? (
+      <Empty icon={Layers} title="No topics yet.">
+        <code>dt mq topic create orders</code> creates one.
+      </Empty>
+    ) : (
+      <Empty icon={Layers} title="Nothing matches." />
+    );
   return (
     <>
       <div class="title">
@@ -34,13 +42,7 @@ function Topics() {
         <Filter label="Search topics and consumer groups" value={filter} onInput={setFilter} />
       </div>
       <Notice error={error} />
-      {queue.topics.length + queue.consumers.length > 0 ? null : find === "" ? (
-        <Empty icon={Layers} title="No topics yet.">
-          <code>dt mq topic create orders</code> creates one.
-        </Empty>
-      ) : (
-        <Empty icon={Layers} title="Nothing matches." />
-      )}
+      {queue.topics.length + queue.consumers.length > 0 ? null : empty}
       {queue.topics.length === 0 ? null : <TopicTable topics={queue.topics} />}
       {queue.hasMoreTopics ? (
         <button type="button" onClick={() => setTopics(topics + PAGE_SIZE)}>

@@ -51,7 +51,7 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
               <Count of={counts.running} />
               <Count of={counts.retrying} style="extra" />
               <td class={`number ${(ageMs ?? 0) > LONG_WAIT_MS ? "alarm" : ""}`}>
-                {ageMs === undefined ? "unknown" : ageMs === 0 ? "none" : durationText(ageMs)}
+                {ageMs === undefined ? "unknown" : ageText(ageMs)}
               </td>
               <Count of={counts.retries} style="extra" />
               <Count of={counts.deadLetters} />
@@ -65,4 +65,8 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
 
 function Count({ of, style = "" }: { readonly of: number | undefined; readonly style?: string }) {
   return <td class={`number ${style}`}>{of?.toLocaleString("en") ?? "unknown"}</td>;
+}
+
+function ageText(ms: number): string {
+  return ms === 0 ? "none" : durationText(ms);
 }

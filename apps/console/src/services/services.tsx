@@ -46,7 +46,7 @@ function Service({ name, shards }: ServiceList["services"][number]) {
           {name}{" "}
           <span class="tag">
             {countText(shards.length, "shard")}
-            {state === undefined ? "" : state === "sqlite" ? " in SQLite" : " in memory"}
+            {state === undefined ? "" : ` in ${state === "sqlite" ? "SQLite" : "memory"}`}
           </span>
         </h2>
         <span class={`tag ${needy.length === 0 ? "live" : "drafted"}`}>

@@ -24,7 +24,7 @@ function integer(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER) {
 
 function boolean() {
   return z.preprocess(
-    (value) => (value === "true" ? true : value === "false" ? false : value),
+    (value) => (value === "true" || value === "false" ? value === "true" : value),
     z.boolean(),
   );
 }
@@ -37,10 +37,10 @@ const name = z
   );
 /** An empty label, such as an unset substitution, means none. YAML reads `zone: 1` as a number. */
 const label = z
-  .preprocess(
-    (value) => (value === "" ? undefined : Number.isInteger(value) ? String(value) : value),
-    LABEL.optional(),
-  )
+  .preprocess((value) => {
+    const text = Number.isInteger(value) ? String(value) : value;
+    return text === "" ? undefined : text;
+  }, LABEL.optional())
   .optional();
 const host = z.string().min(1, "empty").regex(/^\S*$/u, "a host without white space");
 const hostName = z.string().regex(/^[^\s:/]+$/u, "a host name without a port");

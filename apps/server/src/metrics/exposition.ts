@@ -71,7 +71,10 @@ function writeValue(value: string | number): string {
 }
 
 function writeNumber(value: number): string {
-  return Number.isFinite(value) ? String(value) : value > 0 ? "+Inf" : value < 0 ? "-Inf" : "NaN";
+  if (Math.abs(value) === Infinity) {
+    return value > 0 ? "+Inf" : "-Inf";
+  }
+  return String(value);
 }
 
 /** OpenMetrics writes a bucket bound as a decimal: 1.0, not 1. */

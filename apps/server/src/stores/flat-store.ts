@@ -57,12 +57,10 @@ export function asStore(client: KvClient, { isFlat, name }: StoreInfo): Store {
     },
     async cas(text, expected, value, options) {
       const key = encode(text);
+      const byValue = (held: Uint8Array | string | null) =>
+        held === null ? { exists: false } : { value: held };
       const condition =
-        "revision" in expected
-          ? { modRevision: expected.revision }
-          : expected.value === null
-            ? { exists: false }
-            : { value: expected.value };
+        "revision" in expected ? { modRevision: expected.revision } : byValue(expected.value);
       const {
         revision,
         results: [result],

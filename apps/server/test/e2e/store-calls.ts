@@ -83,12 +83,11 @@ async function write(kv: KvClient, value: string): Promise<HttpResponse> {
     return create(kv, `${directory}/${randomInt(5)}`, value);
   }
   const put = (name: string) => ({ op: "put", key: `${directory}/${name}`, value }) as const;
-  const revision =
-    kind === 0
-      ? await kv.delete(directory, { recursive: true })
-      : kind < 4
-        ? (await kv.txn({ success: [put("both"), put(`${randomInt(5)}`)] })).revision
-        : await kv.put(`${directory}/${randomInt(5)}`, value);
+  const store = async (): Promise<number> =>
+    kind < 4
+      ? (await kv.txn({ success: [put("both"), put(`${randomInt(5)}`)] })).revision
+      : await kv.put(`${directory}/${randomInt(5)}`, value);
+  const revision = kind === 0 ? await kv.delete(directory, { recursive: true }) : await store();
   return { revision, found: null };
 }
 

@@ -21,7 +21,7 @@ export function spaceOf({
   readonly groupId: number;
   readonly isTopic: boolean;
 }): number {
-  return isTopic ? TOPIC_SPACE : groupId === 0 ? CONFIG_GROUP_ID : groupId;
+  return isTopic ? TOPIC_SPACE : groupId || CONFIG_GROUP_ID;
 }
 
 /**

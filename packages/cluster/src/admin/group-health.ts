@@ -47,10 +47,11 @@ export function healthOf(facts: GroupFacts): GroupHealth {
     const spare = Math.max(0, spareOf(facts, up));
     return { term, lag, spare, aloneMs, leaderlessMs: 0, advice };
   }
+  const ledSpare = aloneMs > 0 ? 0 : spareOf(facts, up);
   return {
     term,
     lag,
-    spare: leader === null ? -1 : aloneMs > 0 ? 0 : spareOf(facts, up),
+    spare: leader === null ? -1 : ledSpare,
     aloneMs,
     leaderlessMs: leader === null ? Math.max(0, ...running.map((each) => each.leaderlessMs)) : 0,
     advice: leader === null ? adviceOnOutage(facts, up) : adviceOnDegraded(facts, aloneMs),
@@ -102,14 +103,14 @@ function adviceOnDegraded(
   }
   const others = voters.filter((id) => id !== leaderId);
   const missing = others.filter((id) => !running.some(({ nodeId }) => nodeId === id));
-  const help =
-    missing.length > 0
-      ? missing.some((id) => abandoned.includes(id))
-        ? `${nodes(missing)} was abandoned, so replace it with dt cluster replace`
-        : `start ${nodes(missing)}, or replace it with dt cluster replace`
-      : others.length > 0
-        ? `${nodes(others)} is catching up`
-        : "dt cluster balance adds a second replica";
+  const ifMissing = missing.some((id) => abandoned.includes(id))
+    ? `${nodes(missing)} was abandoned, so replace it with dt cluster replace`
+    : `start ${nodes(missing)}, or replace it with dt cluster replace`;
+  const ifRunning =
+    others.length > 0
+      ? `${nodes(others)} is catching up`
+      : "dt cluster balance adds a second replica";
+  const help = missing.length > 0 ? ifMissing : ifRunning;
   return `node ${leaderId} has had the only copy of new entries for ${span(aloneMs)}. If it fails, the group is unavailable until it returns: ${help}`;
 }
 

@@ -117,9 +117,11 @@ class Planner {
     size: number,
   ): number[] {
     const placed = [...this.#placed.values()];
+    const followerRank = (id: number): number =>
+      voters.includes(id) && this.#available.includes(id) ? 1 : 2;
     const ranked = present.map((id) => ({
       id,
-      rank: id === leaderId ? 0 : voters.includes(id) && this.#available.includes(id) ? 1 : 2,
+      rank: id === leaderId ? 0 : followerRank(id),
       load: placed.filter(({ members }) => members.includes(id)).length,
     }));
     const sorted = ranked.toSorted((a, b) => a.rank - b.rank || a.load - b.load);

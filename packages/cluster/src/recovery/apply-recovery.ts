@@ -97,8 +97,8 @@ async function recoverGroup(
   const commands =
     groupId === CONFIG_GROUP_ID ? metadataCommands(plan) : plan.offsets.commands.get(groupId);
   const appendsAsOnlyVoter = action.kind === "leave" && commands !== undefined;
-  const members =
-    action.kind === "force" ? action.members : appendsAsOnlyVoter ? action.asOnlyVoter : undefined;
+  const unforced = appendsAsOnlyVoter ? action.asOnlyVoter : undefined;
+  const members = action.kind === "force" ? action.members : unforced;
   if (action.kind === "force" && entry !== null && nextEntry === null) {
     await holdMembers(
       data,

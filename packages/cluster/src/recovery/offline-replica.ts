@@ -212,8 +212,10 @@ export class OfflineReplica {
     const readableIndex = Math.max(firstIndex, gapEnd + 1);
     const canStart = this.log.lostEnd === null && gapEnd <= (await this.#coveredIndex(Infinity));
     // A state machine of an unknown kind may retain entries.
-    const retained =
-      entry === null ? Infinity : readableIndex === 1 ? 1 : await this.retainedIndex(stateMachine);
+    let retained = Infinity;
+    if (entry !== null) {
+      retained = readableIndex === 1 ? 1 : await this.retainedIndex(stateMachine);
+    }
     // A replica that was catching up does not know yet what has been deleted.
     if (retained > 0 && readableIndex > retained && lastIndex >= (heardCommit?.index ?? 0)) {
       const gap = damaged.find((range) => range.lastIndex >= retained);
@@ -431,14 +433,16 @@ export class OfflineReplica {
       return "skip";
     }
     if (dirname(file) !== "log") {
-      return dirname(file) === "." ? "copy" : dropsSnapshots ? "link" : "skip";
+      const ofSnapshot = dropsSnapshots ? "link" : "skip";
+      return dirname(file) === "." ? "copy" : ofSnapshot;
     }
     if (!file.endsWith(".log")) {
       return "skip";
     }
     const [range] = this.state.damaged ?? [];
     const isCut = range !== undefined && basename(file) >= basename(range.file);
-    return isCut ? "link" : this.#needsReset ? "copy" : "skip";
+    const uncut = this.#needsReset ? "copy" : "skip";
+    return isCut ? "link" : uncut;
   }
 
   async #readAfter(index: number): Promise<EntryBatch[]> {

@@ -67,12 +67,10 @@ export function addSurvivorService(parts: SurvivorParts): void {
     if (body.length > 0) {
       const part = parsePart(JSON.parse(body.toString()));
       if (part === null || isStaging || configGroup.leader() !== null) {
-        const reason =
-          part === null
-            ? "is malformed"
-            : isStaging
-              ? "is not the first"
-              : "is outdated, because the config group has a leader";
+        const conflict = isStaging
+          ? "is not the first"
+          : "is outdated, because the config group has a leader";
+        const reason = part === null ? "is malformed" : conflict;
         throw new ServiceError(
           Status.invalid,
           "DT_SERVER_ARGUMENT",

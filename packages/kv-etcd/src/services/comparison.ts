@@ -28,12 +28,10 @@ export async function allHold(
 
 function holds(comparison: Comparison, node: KvNode | null): boolean {
   const { target = "VERSION", result = "EQUAL", value = new Uint8Array() } = comparison;
-  const matches = (order: number | bigint): boolean =>
-    order < 0
-      ? result === "LESS" || result === "NOT_EQUAL"
-      : order > 0
-        ? result === "GREATER" || result === "NOT_EQUAL"
-        : result === "EQUAL";
+  const matches = (order: number | bigint): boolean => {
+    const unequal = order < 0 ? "LESS" : "GREATER";
+    return Number(order) !== 0 ? result === unequal || result === "NOT_EQUAL" : result === "EQUAL";
+  };
   if (target === "VALUE") {
     return node?.kind === "value" && matches(Buffer.compare(node.value, value));
   }

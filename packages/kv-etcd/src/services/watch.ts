@@ -297,15 +297,12 @@ export class WatchSession {
     const client = await this.#store.client();
     this.#client = client;
     const isOne = span.to === `${span.from}\0`;
+    const withPuts = filters.includes("NODELETE") ? "puts" : undefined;
     return client.watch(isOne ? span.from : commonBegin(span), {
       prefix: !isOne,
       from: Math.max(FIRST_WRITE, served.revision + 1),
       previous,
-      only: filters.includes("NOPUT")
-        ? "deletes"
-        : filters.includes("NODELETE")
-          ? "puts"
-          : undefined,
+      only: filters.includes("NOPUT") ? "deletes" : withPuts,
       bookmarks: true,
       replica: true,
       signal: served.end.signal,

@@ -66,7 +66,7 @@ function holdsOf(node: Node | null, compare: CompareFields, buf: Buffer): boolea
 }
 
 function compareIds(a: bigint, b: bigint): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  return a < b ? -1 : Number(a > b);
 }
 
 /** `order` is negative if the key's field is less than the operand. */

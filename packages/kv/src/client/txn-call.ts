@@ -94,7 +94,10 @@ function checkOperation(operation: TxnOperation, keys: string[]): KvError | null
 }
 
 function firstKey(target: TxnTarget): string {
-  return "key" in target ? target.key : "from" in target ? target.from : target.prefix;
+  if ("key" in target) {
+    return target.key;
+  }
+  return "from" in target ? target.from : target.prefix;
 }
 
 function badTarget(target: TxnTarget): KvError | null {

@@ -6,7 +6,8 @@ export function plainText(value: Exclude<Scalar, string>): string {
   if (typeof value !== "number" || Number.isFinite(value)) {
     return Object.is(value, -0) ? "-0" : String(value);
   }
-  return Number.isNaN(value) ? ".nan" : value > 0 ? ".inf" : "-.inf";
+  const infinity = value > 0 ? ".inf" : "-.inf";
+  return Number.isNaN(value) ? ".nan" : infinity;
 }
 
 const WORDS = new Map<string, Exclude<Scalar, string>>([

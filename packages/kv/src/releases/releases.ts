@@ -262,7 +262,8 @@ export class Releases {
     // A cancelled canary release can be older than the stable one.
     const isBack = release < base || (release > base && release === seen.current?.release);
     const next = await this.#inWaves(seen, { release, rules }, note.rolling, valuesOf);
-    const kind = next.rules.length > 0 ? "gray" : isBack ? "rollback" : "promote";
+    const forAll = isBack ? "rollback" : "promote";
+    const kind = next.rules.length > 0 ? "gray" : forAll;
     const { newest = 0 } = seen.current ?? {};
     const change = this.#next(seen, { kind, ...next, newest }, note);
     await this.#commit(seen, ["current", "policy"], this.#writesOf(change));

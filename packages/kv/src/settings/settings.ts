@@ -334,7 +334,8 @@ export class Settings<T> {
     this.#rejected = [];
     this.#failures = 0;
     const isAllMissing = missing.length === states.length;
-    this.#take(value, isAllMissing ? (kept === null ? this.#source : "file") : "server", content);
+    const fallback = kept === null ? this.#source : "file";
+    this.#take(value, isAllMissing ? fallback : "server", content);
     this.#setProblem(missing.length === 0 ? null : this.#missingError(missing));
     // A mistyped name must not replace the copy of the correct namespaces.
     const isMistyped = isAllMissing || (missing.length > 0 && this.#file?.isForeign === true);

@@ -50,7 +50,7 @@ export const FLAT_KEYS: KeyRules = {
   parentOf: () => ROOT_KEY,
   parentEnd: (_buf, start) => start,
   childOnPath: (_directory, key) => key,
-  compare: (a, b) => (a < b ? -1 : a > b ? 1 : 0),
+  compare: (a, b) => (a < b ? -1 : Number(a > b)),
 };
 
 function parentEnd(buf: Buffer, start: number, end: number): number {
@@ -69,7 +69,10 @@ function comparePaths(a: ByteKey, b: ByteKey): number {
     const left = a.charCodeAt(at);
     const right = b.charCodeAt(at);
     if (left !== right) {
-      return left === SLASH ? -1 : right === SLASH ? 1 : left - right;
+      if (left === SLASH) {
+        return -1;
+      }
+      return right === SLASH ? 1 : left - right;
     }
   }
   return a.length - b.length;

@@ -99,7 +99,8 @@ function writeNode(
   end: number,
 ): void {
   const isLeased = end > 0 && hasLease(start);
-  writer.u8(end === 0 ? NodeKind.absent : isLeased ? kind | LEASED_NODE : kind);
+  const flagged = isLeased ? kind | LEASED_NODE : kind;
+  writer.u8(end === 0 ? NodeKind.absent : flagged);
   writer.u32(end - start);
   writer.range(buf, start, end);
   if (isLeased) {

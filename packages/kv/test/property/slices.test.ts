@@ -145,9 +145,7 @@ it("a read in slices returns its revision in any order, despite writes between t
       const rank = (node: Node): number =>
         sortBy === SortBy.key
           ? all.indexOf(node)
-          : sortBy === SortBy.version
-            ? node.version
-            : node.modRevision;
+          : node[sortBy === SortBy.version ? "version" : "modRevision"];
       const expected = all
         .filter((node) => startAfter === null || tree.rules.compare(node.key, startAfter) < 0)
         .toSorted((a, b) => (rank(a) - rank(b)) * (isDescending ? -1 : 1))

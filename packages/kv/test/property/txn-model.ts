@@ -209,12 +209,8 @@ function checkWrites({ success = [], failure = [] }: Txn): Set<string> {
   for (const operations of [success, failure]) {
     const seen = new Set<string>();
     for (const operation of operations) {
-      const keys =
-        operation.op === "txn"
-          ? checkWrites(operation)
-          : operation.op !== "get" && "key" in operation
-            ? [plain(operation.key)]
-            : [];
+      const ownKeys = operation.op !== "get" && "key" in operation ? [plain(operation.key)] : [];
+      const keys = operation.op === "txn" ? checkWrites(operation) : ownKeys;
       for (const key of keys) {
         if (seen.has(key)) {
           throw new Rejected(Rejection.keyWrittenTwice);

@@ -54,17 +54,14 @@ function readBlock(lines: string[]): readonly Field[] {
       throw new Error(`invalid field definition: ${line}`);
     }
     const { name = "", nullable, type = "", first = "0", last = "+" } = parts;
+    const impliedLast =
+      parts["first"] === undefined || parts["last"] !== undefined ? Infinity : Number(first);
     fields.push({
       name,
       type: readType(type, line, lines),
       isNullable: nullable === "?",
       first: Number(first),
-      last:
-        last === "+"
-          ? parts["first"] === undefined || parts["last"] !== undefined
-            ? Infinity
-            : Number(first)
-          : Number(last.slice(1)),
+      last: last === "+" ? impliedLast : Number(last.slice(1)),
     });
   }
   return fields;
@@ -87,9 +84,8 @@ export function defaultOf(type: FieldType): unknown {
   if (type.kind === "array") {
     return [];
   }
-  return type.scalar === "string" || type.scalar === "uuid"
-    ? ""
-    : type.scalar === "bytes"
-      ? Buffer.alloc(0)
-      : 0;
+  if (type.scalar === "string" || type.scalar === "uuid") {
+    return "";
+  }
+  return type.scalar === "bytes" ? Buffer.alloc(0) : 0;
 }

@@ -127,7 +127,8 @@ function skipHeaders(buf: Buffer, count: number, end: number): void {
     // Only a value may be null.
     position += keyLength < 0 ? TORN : keyLength;
     const valueLength = readZigzag(buf, position);
-    position += valueLength < -1 ? TORN : valueLength < 0 ? 0 : valueLength;
+    const valueBytes = valueLength < 0 ? 0 : valueLength;
+    position += valueLength < -1 ? TORN : valueBytes;
     if (left > 1 && position >= end) {
       position = TORN;
     }

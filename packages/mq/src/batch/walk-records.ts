@@ -27,5 +27,8 @@ export function* walkRecords(
       yield;
     }
   }
-  return cursor.isTorn ? "DT_MQ_BATCH_MALFORMED" : found === count ? null : "DT_MQ_BATCH_COUNT";
+  if (cursor.isTorn) {
+    return "DT_MQ_BATCH_MALFORMED";
+  }
+  return found === count ? null : "DT_MQ_BATCH_COUNT";
 }

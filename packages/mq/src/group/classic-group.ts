@@ -138,7 +138,10 @@ export class ClassicGroup {
   /** The state name that Kafka's tools use. */
   get state(): string {
     const busy = this.#phase === "joining" ? "PreparingRebalance" : "CompletingRebalance";
-    return this.isEmpty ? "Empty" : this.#phase === "stable" ? "Stable" : busy;
+    if (this.isEmpty) {
+      return "Empty";
+    }
+    return this.#phase === "stable" ? "Stable" : busy;
   }
 
   /** `respond` is called when all members have joined or the rebalance has timed out. */

@@ -371,12 +371,9 @@ export class Partition {
     try {
       await this.confirm();
       const { startOffset, nextOffset } = this.state;
+      const edge = target === "earliest" ? startOffset : nextOffset;
       const offset =
-        typeof target !== "string"
-          ? await this.#reader.find(target.timestampMs)
-          : target === "earliest"
-            ? startOffset
-            : nextOffset;
+        typeof target === "string" ? edge : await this.#reader.find(target.timestampMs);
       request.reply(encodeOffset, offset);
     } catch (error) {
       failWith(request, error);

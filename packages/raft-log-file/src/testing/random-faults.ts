@@ -44,13 +44,13 @@ export function randomFaults(
       return null;
     }
     if (kind === "read") {
-      return hits(rates.readError)
-        ? { error: "EIO" }
-        : hits(rates.shortRead)
-          ? { shortTo: random.int(1, bytes) }
-          : hits(rates.flippedRead)
-            ? { flippedBit: random.int(0, bytes * 8 - 1) }
-            : null;
+      if (hits(rates.readError)) {
+        return { error: "EIO" };
+      }
+      if (hits(rates.shortRead)) {
+        return { shortTo: random.int(1, bytes) };
+      }
+      return hits(rates.flippedRead) ? { flippedBit: random.int(0, bytes * 8 - 1) } : null;
     }
     if (kind !== "write") {
       return null;

@@ -98,7 +98,7 @@ class GoldenWriter {
     }
     for (const [i, bytes] of sizes.entries()) {
       const payload = Buffer.alloc(bytes, `${this.#nextIndex + i};`);
-      const type = i === 0 ? EntryType.noop : i === 1 ? EntryType.config : EntryType.normal;
+      const type = [EntryType.noop, EntryType.config][i] ?? EntryType.normal;
       this.#builder.add(type, i, payload, 0, bytes);
     }
     const timestampMs = 1_700_000_000_000 + this.#nextIndex * 1000;

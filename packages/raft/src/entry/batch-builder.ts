@@ -150,7 +150,8 @@ export class BatchBuilder {
   /** Doubles or halves the slab size if the last slab held far too few or too many batches. */
   #nextSlabBytes(): number {
     const batches = this.#slabBatches;
-    const factor = batches < SLAB_BATCHES / 2 ? 2 : batches > SLAB_BATCHES * 2 ? 0.5 : 1;
+    const shrink = batches > SLAB_BATCHES * 2 ? 0.5 : 1;
+    const factor = batches < SLAB_BATCHES / 2 ? 2 : shrink;
     const bytes = Math.max(FIRST_SLAB_BYTES, Math.floor(this.#slab.length * factor));
     return Math.min(bytes, this.#maxBatchBytes);
   }

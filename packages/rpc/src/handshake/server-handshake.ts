@@ -169,7 +169,8 @@ export class ServerHandshake extends Handshake {
   /** The user that failures count against. Null if the mechanism is exempt, or the user is not known yet. */
   #limitedUser(): string | null {
     const user = this.#exchange?.user;
-    return this.#isGuessable ? (user === undefined ? "" : user) : null;
+    const name = user === undefined ? "" : user;
+    return this.#isGuessable ? name : null;
   }
 
   #accept(peer: PeerInfo, lastMessage: Uint8Array | null): void {

@@ -68,7 +68,8 @@ export class HealthCheck {
       if (signal.aborted) {
         break;
       }
-      wave.reportHealth(problem === null ? (isOver ? undefined : "waiting") : "failing");
+      const passing = isOver ? undefined : "waiting";
+      wave.reportHealth(problem === null ? passing : "failing");
       failures = problem === null ? 0 : failures + 1;
       if (failures === FAILURES) {
         return `the health check failed ${FAILURES} times in a row: ${problem}`;

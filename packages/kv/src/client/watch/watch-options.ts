@@ -77,9 +77,10 @@ export function badWatch(key: string, options: WatchOptions | undefined): KvErro
 export function planWatch(key: string, options: WatchOptions = {}): WatchPlan {
   const { from = 0, only, recursive = false, prefix = false } = options;
   const isLatest = options.latest === true;
+  const flatScope = prefix ? WatchScope.prefix : WatchScope.key;
   return {
     key,
-    scope: recursive ? WatchScope.directory : prefix ? WatchScope.prefix : WatchScope.key,
+    scope: recursive ? WatchScope.directory : flatScope,
     flags:
       (isLatest || options.initial === true ? WATCH_INITIAL : 0) |
       (options.previous === true ? WATCH_PREVIOUS : 0) |

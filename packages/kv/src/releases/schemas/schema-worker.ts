@@ -86,11 +86,7 @@ function retriable(errors: readonly ErrorObject[]): ErrorObject[] {
 
 async function compile(schema: object): Promise<ValidateFunction> {
   const dialect = isRecord(schema) ? String(schema["$schema"]) : "";
-  const Validator = dialect.includes("draft-07")
-    ? (await import("ajv")).default.Ajv
-    : dialect.includes("2019-09")
-      ? (await import("ajv/dist/2019.js")).default.Ajv2019
-      : (await import("ajv/dist/2020.js")).default.Ajv2020;
+  const Validator = await validatorFor(dialect);
   // `$async` is an extension of ajv that makes the result a promise.
   return new Validator(OPTIONS).compile({ ...schema, $async: false });
 }
@@ -123,4 +119,13 @@ function toIssue({ instancePath, keyword, message = keyword, params }: ErrorObje
     path,
     message: text.length > MAX_MESSAGE_LENGTH ? `${text.slice(0, MAX_MESSAGE_LENGTH)}...` : text,
   };
+}
+
+async function validatorFor(dialect: string) {
+  if (dialect.includes("draft-07")) {
+    return (await import("ajv")).default.Ajv;
+  }
+  return dialect.includes("2019-09")
+    ? (await import("ajv/dist/2019.js")).default.Ajv2019
+    : (await import("ajv/dist/2020.js")).default.Ajv2020;
 }

@@ -50,7 +50,8 @@ export type EntryJson = readonly [
 
 export function markOf(value: Buffer | null): [] | [MarkJson] {
   const [canonical, type] = [canonicalOf(value), typeOf(value)];
-  return canonical === undefined ? (type === undefined ? [] : [{ type }]) : [canonical];
+  const typed: [] | [MarkJson] = type === undefined ? [] : [{ type }];
+  return canonical === undefined ? typed : [canonical];
 }
 
 export function withMark(value: Buffer | null, mark: MarkJson | undefined): Buffer | null {
@@ -136,5 +137,5 @@ function isSame({ before, after }: ValueChange, ignoresOrder = false): boolean {
 /** The separator sorts before every other character. */
 function comparePaths(a: string, b: string): number {
   const [left, right] = [a.replaceAll("/", "\u0000"), b.replaceAll("/", "\u0000")];
-  return left < right ? -1 : left > right ? 1 : 0;
+  return left < right ? -1 : Number(left > right);
 }

@@ -111,8 +111,8 @@ function walkSelectionBack(
       ? new ReverseWalk(tree, directory, start, scope === Scope.below)
       : NOTHING;
   }
-  const bound =
-    scope === Scope.prefix ? ((key + BEYOND) as ByteKey) : end === ROOT_KEY ? null : end;
+  const rangeEnd = end === ROOT_KEY ? null : end;
+  const bound = scope === Scope.prefix ? ((key + BEYOND) as ByteKey) : rangeEnd;
   const start =
     bound === null || (before !== null && rules.compare(before, bound) < 0) ? before : bound;
   return new UntilWalk(

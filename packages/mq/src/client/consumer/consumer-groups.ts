@@ -223,7 +223,7 @@ function progressOf(
       memberId: member?.memberId ?? "",
     };
   });
-  return all.toSorted((a, b) =>
-    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
+  return all.toSorted(
+    (a, b) => Number(a.topic > b.topic) - Number(a.topic < b.topic) || a.partition - b.partition,
   );
 }

@@ -41,7 +41,8 @@ export class DiskPeers {
     }
     // A node that is low on space can still lead, because it has room for the writes that free space.
     const space = reported === DiskSpace.low ? DiskSpace.free : reported;
-    const spareBytes = spare > 1 ? spare : spare > 0 || isLow ? 0 : Infinity;
+    const assumed = spare > 0 || isLow ? 0 : Infinity;
+    const spareBytes = spare > 1 ? spare : assumed;
     this.#disks.set(from, { heardMs: nowMs, space, writeMs: diskWriteMs ?? 0, spareBytes });
   }
 

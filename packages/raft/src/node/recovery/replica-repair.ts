@@ -112,12 +112,13 @@ export class ReplicaRepair<R> {
     };
     const remedy = `to accept the loss, ${loss.remedy}`;
     const silent = core.configuration.members.length === 1 ? [] : this.#silent;
-    const outlook =
-      silent === null
-        ? "it waits for a repair from another replica"
-        : silent.length > 0
+    let outlook = "it waits for a repair from another replica";
+    if (silent !== null) {
+      outlook =
+        silent.length > 0
           ? `start node ${silent.join(", ")}, which may be complete; otherwise ${remedy}`
           : `no replica is complete; ${remedy}`;
+    }
     const { groupId } = this.#config;
     const reason = `${loss.what}; ${outlook}`;
     return new RaftError({ code: "DT_RAFT_INCOMPLETE", groupId, reason }, { cause });

@@ -214,7 +214,8 @@ function planChange(access: JobAccess, given: Parameters): () => Promise<number 
   }
   const job = action === "retryAll" || action === "removeAll" ? null : jobOf(given);
   return async () => {
-    const method = action === "run" ? "runNow" : action === "remove" ? action : "retry";
+    const other = action === "remove" ? action : "retry";
+    const method = action === "run" ? "runNow" : other;
     if (job !== null && job.deadLetter === undefined) {
       return queue[method](job);
     }
