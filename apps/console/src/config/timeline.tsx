@@ -66,7 +66,7 @@ export function Timeline(props: PartProps) {
                   <p>
                     <TimeText ms={change.timeMs} />, {change.author}
                     {change.onBehalfOf === undefined ? "" : ` for ${change.onBehalfOf}`}
-                    {/^(?:wave \d+ of \d+)?$/u.test(change.comment) ? "" : `: ${change.comment}`}
+                    {commentOf(change)}
                   </p>
                 </div>
                 {mayAssign ? (
@@ -175,4 +175,10 @@ function describe({ kind, newest, release, rules, rollout }: Change): string {
     case "promote":
       return `Release ${release} for all instances`;
   }
+}
+
+/** Omits a comment that repeats the heading, as that of a wave does. */
+function commentOf(change: Change): string {
+  const { comment } = change;
+  return comment === "" || describe(change).endsWith(` in ${comment}`) ? "" : `: ${comment}`;
 }
