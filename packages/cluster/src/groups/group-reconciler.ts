@@ -78,7 +78,8 @@ class ReconciledGroup {
     if (this.failure !== null) {
       return "failed";
     }
-    return this.record?.phase === "left" ? "left" : step === "rest" ? "resting" : "starting";
+    const idle = step === "rest" ? "resting" : "starting";
+    return this.record?.phase === "left" ? "left" : idle;
   }
 }
 

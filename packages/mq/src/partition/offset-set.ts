@@ -36,7 +36,8 @@ export class OffsetSet {
   assign(words: OffsetWords, startOffset: number): void {
     const firstIndex = wordOf(startOffset);
     for (const [index, all] of words) {
-      const word = index > firstIndex ? all : index < firstIndex ? 0 : all & -bitOf(startOffset);
+      const trimmed = index < firstIndex ? 0 : all & -bitOf(startOffset);
+      const word = index > firstIndex ? all : trimmed;
       this.#size += countBits(word) - countBits(this.#words.get(index) ?? 0);
       if (word === 0) {
         this.#words.delete(index);

@@ -41,7 +41,8 @@ export function encodePartition(state: StoredPartition, level: number = NEW_HIST
   const out = new ByteWriter(4096);
   const isCompacted = state.compacted.lastIndex > 0;
   const hasHistories = state.histories.length > 0 && level >= NEW_HISTORY_LEVEL;
-  out.u8(hasHistories ? HISTORIES_VERSION : isCompacted ? COMPACTED_VERSION : VERSION);
+  const olderVersion = isCompacted ? COMPACTED_VERSION : VERSION;
+  out.u8(hasHistories ? HISTORIES_VERSION : olderVersion);
   out.varint(state.startOffset);
   out.varint(state.nextOffset);
   out.varint(state.bytes);

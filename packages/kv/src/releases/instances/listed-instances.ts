@@ -67,5 +67,6 @@ function statusOf(
 ): RunningInstance["status"] {
   const isRejected =
     rejected === undefined ? release !== due && isRecent : rejected === due && due !== 0;
-  return problem !== null && isRejected ? "rejected" : release === due ? "current" : "pending";
+  const progress = release === due ? "current" : "pending";
+  return problem !== null && isRejected ? "rejected" : progress;
 }
