@@ -109,7 +109,7 @@ export class JobDelivery {
 
   /** Delivers at most one job whose lease has expired. It still counts against the concurrency limit, so it needs no free slot. */
   async #giveExpired(plan: WorkPlan, response: TakeResponse, connection: object): Promise<void> {
-    const { expired, again } = this.#order;
+    const { expired, dueReader } = this.#order;
     let offset: number | null;
     while ((offset = expired.first(plan.open, plan.find, plan.nowMs)) !== null) {
       if (plan.control.isCanceled(offset)) {
@@ -133,7 +133,7 @@ export class JobDelivery {
         plan.nowMs,
         response.leaseMs,
       );
-      response.add(await response.open(again, suspect), suspect);
+      response.add(await response.open(dueReader, suspect), suspect);
     }
   }
 
@@ -149,7 +149,7 @@ export class JobDelivery {
         if (!response.mayOpen) {
           return;
         }
-        batch = await response.open(this.#order.again, offset);
+        batch = await response.open(this.#order.dueReader, offset);
       }
       response.add(batch, offset);
     }
@@ -163,7 +163,7 @@ export class JobDelivery {
         return;
       }
       if (batch?.has(offset) !== true) {
-        batch = await response.open(this.#order.waiting, offset);
+        batch = await response.open(this.#order.laneReader, offset);
       }
       const job = runnableOf(lanes, batch, offset);
       const open = plan.find(offset);
@@ -193,7 +193,9 @@ export class JobDelivery {
       if (id !== null && precedesLanes(plan, lanes, id)) {
         rangesLeft--;
         batch = null;
-        await order.promoteRange(plan, lanes, id, (offset) => response.open(order.again, offset));
+        await order.promoteRange(plan, lanes, id, (offset) =>
+          response.open(order.dueReader, offset),
+        );
         continue;
       }
       const { nextOffset } = plan;
@@ -207,7 +209,7 @@ export class JobDelivery {
       const offset = lanes.next(plan);
       if (offset !== null) {
         if (batch?.has(offset) !== true) {
-          batch = await response.open(order.waiting, offset);
+          batch = await response.open(order.laneReader, offset);
         }
         response.add(batch, offset);
       }
@@ -221,16 +223,16 @@ export class JobDelivery {
     response: TakeResponse,
     endOffset: number,
   ): Promise<void> {
-    const { fresh } = this.#order;
+    const { tailReader } = this.#order;
     const hasRoom = (): boolean =>
       response.isOpen && plan.openCount < MAX_OPEN && plan.nextOffset < endOffset;
     let firstMs = lanes.first?.[0] ?? Infinity;
     while (hasRoom() && response.mayOpen) {
-      const known = fresh.peek(plan.nextOffset);
+      const known = tailReader.peek(plan.nextOffset);
       if (known !== null && known.stampMs >= firstMs) {
         return;
       }
-      const batch = await response.open(fresh, plan.nextOffset);
+      const batch = await response.open(tailReader, plan.nextOffset);
       if (batch === null || batch.stampMs >= firstMs) {
         // If retention deleted the message, the next scan begins at the new start offset.
         return;

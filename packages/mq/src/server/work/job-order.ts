@@ -43,19 +43,19 @@ export class JobOrder {
     (job) => isDeferred(job) && (job.tries > 0 || this.lanes?.isIndexed === false),
   );
   readonly ranges: DueJobs<Pick<DelayedRange, "dueMs">> = new DueJobs();
-  /** These read new messages, messages for the second time, and the messages of the lanes. */
-  readonly fresh: BatchFinder;
-  readonly again: BatchFinder;
-  readonly waiting: LaneReader;
+  /** These read new messages, those of due retries and ranges, and the messages of the lanes. */
+  readonly tailReader: BatchFinder;
+  readonly dueReader: BatchFinder;
+  readonly laneReader: LaneReader;
   /** Null until this leader has built them. */
   lanes: JobLanes | null = null;
   readonly #partition: ServedPartition;
 
   constructor(partition: ServedPartition, reader: PartitionReader) {
     this.#partition = partition;
-    this.fresh = new BatchFinder(reader);
-    this.again = new BatchFinder(reader);
-    this.waiting = new LaneReader(reader);
+    this.tailReader = new BatchFinder(reader);
+    this.dueReader = new BatchFinder(reader);
+    this.laneReader = new LaneReader(reader);
   }
 
   /** Call when a plan has failed, or another leader may have changed the queue. */
@@ -83,45 +83,44 @@ export class JobOrder {
   }
 
   /** For an indexed queue, this reads the headers of all unfinished jobs. Reset the order if the queue changes meanwhile. */
-  async build(queue: WorkQueue | undefined, { control, nowMs }: WorkPlan): Promise<void> {
-    const { isIndexed, keyConcurrency } = control.settings;
+  async build(queue: WorkQueue | undefined, plan: WorkPlan): Promise<void> {
+    const { isIndexed, keyConcurrency } = plan.control.settings;
     const lanes = new JobLanes(isIndexed, keyConcurrency);
-    let from = this.#partition.state.startOffset;
-    let batch = null as OpenBatch | null;
     this.reset();
-    for (const indexed = isIndexed ? queue : undefined; from < (indexed?.nextOffset ?? 0);) {
-      if (indexed === undefined || !this.#partition.isLeading) {
-        // The new leader's changes would restart this forever.
-        throw new RaftError({ code: "DT_RAFT_NOT_READY" });
+    if (isIndexed && queue !== undefined) {
+      for (let from = this.#partition.state.startOffset; from < queue.nextOffset;) {
+        const page = candidates(queue, JOB_STATES, from, queue.nextOffset, BUILD_PAGE, plan.nowMs);
+        await this.#indexPage(plan, lanes, page.offsets);
+        from = page.nextOffset;
       }
-      const page = candidates(indexed, JOB_STATES, from, indexed.nextOffset, BUILD_PAGE, nowMs);
-      for (const [at, offset] of page.offsets.entries()) {
-        if (batch?.has(offset) !== true) {
-          batch = await this.fresh.find(offset);
-        }
-        if (batch !== null) {
-          const job = runnableOf(lanes, batch, offset);
-          lanes.register(offset, job.headers);
-          if (control.isWaiting(offset)) {
-            lanes.add(job, lanes.timeOf(Math.min(job.headers.dueMs, nowMs), batch.stampMs));
-          } else if ((indexed.open.get(offset)?.tries ?? 0) > 0) {
-            lanes.start(offset, job.headers, job.key);
-          }
-        }
-        if (at % PACED_JOBS === 0) {
-          await pace(PACED_JOBS * INDEXED_JOB_BYTES);
-        }
-      }
-      from = page.nextOffset;
     }
     this.lanes = lanes;
+  }
+
+  async #indexPage(plan: WorkPlan, lanes: JobLanes, offsets: Float64Array): Promise<void> {
+    if (!this.#partition.isLeading) {
+      // The new leader's changes would restart the build forever.
+      throw new RaftError({ code: "DT_RAFT_NOT_READY" });
+    }
+    let batch = null as OpenBatch | null;
+    for (const [at, offset] of offsets.entries()) {
+      if (batch?.has(offset) !== true) {
+        batch = await this.tailReader.find(offset);
+      }
+      if (batch !== null) {
+        indexJob(plan, lanes, batch, offset);
+      }
+      if (at % PACED_JOBS === 0) {
+        await pace(PACED_JOBS * INDEXED_JOB_BYTES);
+      }
+    }
   }
 
   /** Adds new messages to the lanes of an indexed queue, as many as fit into the plan. */
   async examine(plan: WorkPlan, lanes: JobLanes, lastOffset: number): Promise<void> {
     const endOffset = Math.min(lastOffset, plan.nextOffset + MAX_EXAMINED);
     while (plan.nextOffset < endOffset && !plan.isFull) {
-      const batch = await this.fresh.find(plan.nextOffset);
+      const batch = await this.tailReader.find(plan.nextOffset);
       if (batch === null) {
         // A trim deleted the message. The next plan begins at the new start offset.
         return;
@@ -153,7 +152,7 @@ export class JobOrder {
         // A trim or another leader has changed the queue, so the job would be found forever.
         throw new RaftError({ code: "DT_RAFT_NOT_READY" });
       }
-      const batch = lanes.isIndexed ? await this.waiting.find(offset) : null;
+      const batch = lanes.isIndexed ? await this.laneReader.find(offset) : null;
       this.#enqueueOpen(plan, runnableOf(lanes, batch, offset));
       if (count % PACED_JOBS === 0) {
         await pace(PACED_JOBS * INDEXED_JOB_BYTES);
@@ -164,7 +163,7 @@ export class JobOrder {
       if (id === null) {
         return;
       }
-      await this.promoteRange(plan, lanes, id, (offset) => this.again.find(offset));
+      await this.promoteRange(plan, lanes, id, (offset) => this.dueReader.find(offset));
     }
   }
 
@@ -207,6 +206,16 @@ export class JobOrder {
     if (open !== null) {
       plan.enqueue(job, open.dueMs);
     }
+  }
+}
+
+function indexJob(plan: WorkPlan, lanes: JobLanes, batch: OpenBatch, offset: number): void {
+  const job = runnableOf(lanes, batch, offset);
+  lanes.register(offset, job.headers);
+  if (plan.isWaiting(offset)) {
+    lanes.add(job, lanes.timeOf(Math.min(job.headers.dueMs, plan.nowMs), batch.stampMs));
+  } else if ((plan.open.get(offset)?.tries ?? 0) > 0) {
+    lanes.start(offset, job.headers, job.key);
   }
 }
 

@@ -233,9 +233,9 @@ export class QueueDispatcher {
       }
       responses.push(await this.#apply(plan, call, nextOffset));
     }
-    this.#order.again.clear();
+    this.#order.dueReader.clear();
     if (plan.nextOffset === nextOffset) {
-      this.#order.fresh.clear();
+      this.#order.tailReader.clear();
     }
     if (plan.lanes === null) {
       this.#order.reset();
@@ -339,6 +339,7 @@ export class QueueDispatcher {
     if (change === null) {
       return;
     }
+    plan.assertOnePlace();
     const payload = encodeWorkChange(change);
     const isStored = await new Promise<number>((succeed, reject) => {
       const proposal = {

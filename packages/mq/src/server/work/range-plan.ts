@@ -125,6 +125,10 @@ export class RangePlan {
     }
   }
 
+  forEachChanged(visit: (offset: number) => void): void {
+    this.#changed.forEach(({ offsets }) => offsets.forEach(visit));
+  }
+
   changes(): Map<number, DelayedRange | null> {
     const changes = new Map<number, DelayedRange | null>();
     this.#changed.forEach(({ offsets, dueMs }, id) => changes.set(id, packRange(offsets, dueMs)));

@@ -1,3 +1,4 @@
+import assert from "node:assert";
 import type { JobHeaders } from "../../batch/job-headers.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import type { FinishedState, StoredSettings } from "../../command/queue.ts";
@@ -520,6 +521,26 @@ export class WorkPlan {
     const staysTentative = this.#isTentative && extension?.control === undefined;
     const tags = this.#tags ?? (staysTentative ? TENTATIVE_TAGS : []);
     return { queue, tags, version, nextOffset, jobs: this.#jobs, ids: this.#ids, extension };
+  }
+
+  /** A job is in one place: unread, open, waiting or in a range. A stored job that violates this passes, so that its queue continues. */
+  assertOnePlace(): void {
+    const check = (offset: number, isInRange: boolean): void => {
+      // After another leader's change, the replicas reject this plan.
+      if (this.#placesOf(offset, isInRange) > 1 && this.#queue.version === this.#version) {
+        const stored = new WorkPlan(this.#queue, 0, this.nowMs, null);
+        const before = stored.#placesOf(offset, stored.ranges.idOf(offset) !== null);
+        assert(before > 1, `job ${offset} must be in one place`);
+      }
+    };
+    this.#jobs.forEach((_, offset) => check(offset, false));
+    this.ranges.forEachChanged((offset) => check(offset, true));
+  }
+
+  #placesOf(offset: number, isInRange: boolean): number {
+    const examined = Number(this.find(offset) !== null) + Number(this.isWaiting(offset));
+    // The ranges of retried dead letters are after `nextOffset`.
+    return examined + Number(isInRange || offset >= this.nextOffset);
   }
 
   /** An indexed queue may have admitted a message before its first worker set the tags. */
