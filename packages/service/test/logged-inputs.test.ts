@@ -518,8 +518,14 @@ describe('state: "sqlite"', NEEDS_SQLITE, () => {
     await cluster.settled();
     await cluster.lead(1);
     const V2 = notes("inputs", [TABLE, COLUMN], addWithToken);
-    await cluster.run(3, { ...V2, ignoreDivergence: undefined });
+    const check = vi.spyOn(InputWriter.prototype, "check").mockReturnValue();
+    onTestFinished(() => check.mockRestore());
+    await cluster.deploy({ ...V2, ignoreDivergence: undefined }, [3]);
     await client.add(2);
+    await until("the failure before its check", () => cluster.logOf(3).includes("method failed"));
+    const writers = new Set(check.mock.contexts as InputWriter[]);
+    check.mockRestore();
+    writers.forEach((writer) => writer.check());
     await expect
       .poll(() => cluster.logOf(3))
       .toContain("add has changed, and fails before the migrations");
