@@ -18,6 +18,7 @@ import {
 } from "../src/index.ts";
 import { versionsOf } from "../src/replica/capabilities.ts";
 import { encodeJson, EntryKind } from "../src/replica/entries.ts";
+import { InputLog } from "../src/replica/input-log.ts";
 import { InputWriter } from "../src/shard/input-writer.ts";
 import { ShardContext } from "../src/shard/shard-context.ts";
 import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
@@ -141,6 +142,28 @@ describe("state in memory", () => {
     await client.pay(1);
     await expect.poll(() => cluster.logOf(3)).toContain("DT_RAFT_APPLY_FAILED");
     expect(cluster.logOf(3)).toContain("pay has changed, and fails before the migrations");
+  });
+
+  test("keeps an acknowledged write whose leader has crashed before its check", async () => {
+    const V1 = withFee(0, { ignoreDivergence: undefined });
+    const audit = (state: Wallet, price: number) =>
+      (state as Wallet & { prices: number[] }).prices.push(price);
+    const V2 = wallet((write) => write(z.int(), audit), {
+      ignoreDivergence: undefined,
+      migrations: [(state) => void Object.assign(state, { prices: [] })],
+    });
+    const cluster = await Cluster.start(V1, 1);
+    const client = await cluster.connect(V1);
+    await client.balance();
+    const check = vi.spyOn(InputLog.prototype, "encodeCheck").mockReturnValue(encodeJson([]));
+    onTestFinished(() => check.mockRestore());
+    await client.pay(1);
+    await cluster.crash(1);
+    check.mockRestore();
+    await cluster.run(1, V2);
+    await expect.poll(() => cluster.logOf(1)).toContain("no result, and pay has changed");
+    await cluster.deploy(V1);
+    expect(await client.balance()).toBe(99);
   });
 
   test("by default stops a replica whose changed write rejects before its migration, and loses nothing", async () => {
@@ -558,7 +581,7 @@ describe('state: "sqlite"', NEEDS_SQLITE, () => {
     expect(cluster.logOf(3)).not.toContain("DT_SERVICE_DIVERGED");
   });
 
-  test("stores a failure whose check does not arrive", async () => {
+  test("does not store a failure whose check does not arrive", async () => {
     const cluster = await Cluster.start(V1, 3);
     const client = await cluster.connect(V1);
     await client.add(1);
@@ -568,10 +591,11 @@ describe('state: "sqlite"', NEEDS_SQLITE, () => {
     await cluster.deploy(notes("inputs", [TABLE, COLUMN], addWithToken), [3]);
     await cluster.lead(1);
     await client.add(2);
-    await cluster.settled();
+    await expect.poll(() => cluster.logOf(3)).toContain("no result, and add has changed");
     check.mockRestore();
-    await client.add(3);
-    await expect.poll(() => cluster.logOf(3)).toContain("add has changed");
+    await cluster.deploy(V1, [3]);
+    await cluster.lead(3);
+    expect(await client.count()).toBe(2);
   });
 
   test("by default keeps a replica stopped that has stored the rejection of an acknowledged write", async () => {

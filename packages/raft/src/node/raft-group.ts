@@ -718,6 +718,12 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     }
   }
 
+  /** Stops the group as if its state machine had thrown `cause`. @internal */
+  failApply(cause: unknown): void {
+    const facts = { groupId: this.groupId, index: this.#parts.applies.appliedIndex };
+    this.#fail(new RaftError({ code: "DT_RAFT_APPLY_FAILED", ...facts }, { cause }));
+  }
+
   #failInside(error: unknown): void {
     // The error of a turn is wrapped in that of its fiber.
     const cause =

@@ -32,10 +32,18 @@ interface TriedUpgrade extends Upgrade {
   readonly seed: string;
 }
 
+/** A changed write that has thrown before its migration. */
+interface Thrown {
+  readonly index: number;
+  readonly name: string;
+  readonly cause: unknown;
+}
+
 /** How long and how often a database waits for the leader's result before it stores a failure. */
 const WAIT_MS = 100;
 const MAX_WAITS = 20;
 
+const FAILS_EARLY = "has changed, and fails before the migrations of this version have run";
 const ON_THE_LEADER =
   "Start the version that wrote the log, which may be newer than this one, and give each changed write a new version";
 
@@ -49,8 +57,10 @@ export class InputLog {
   readonly #isStrict: boolean;
   readonly #writes = new Map<number, readonly Version[]>();
   readonly #sources = new Map<unknown, number>();
-  /** The first changed write that has thrown before its migration, until a check covers it. */
-  #thrown: { index: number; name: string; cause: unknown } | null = null;
+  /** The first one, until a check covers it. */
+  #thrown: Thrown | null = null;
+  /** The last one whose error `suggestsOldSchema`. */
+  #doubtful: Thrown | null = null;
   /** The entry for whose check the current batch waits, and how often it has waited. */
   readonly #awaited = { index: 0, waits: 0 };
   /** The position and the capabilities of the last trial, if it has succeeded. */
@@ -104,7 +114,24 @@ export class InputLog {
     const isWaiting = index === last.index ? last.waits > 0 : index > 0 && last.waits === 0;
     last.waits = isWaiting ? (last.waits + 1) % MAX_WAITS : 0;
     last.index = index;
+    if (isWaiting && last.waits === 0) {
+      this.stopIfDoubtful();
+    }
     return last.waits > 0 ? WAIT_MS : 0;
+  }
+
+  /** A write has failed here that may have succeeded on the leader, and no check has covered it. */
+  get isDoubtful(): boolean {
+    return this.#progress.suspectIndex > 0 && (this.#doubtful?.index ?? 0) > this.confirmedIndex;
+  }
+
+  /** Call it when no check will arrive. Continuing could then lose an acknowledged write. */
+  stopIfDoubtful(): void {
+    if (this.isDoubtful) {
+      const { name, cause } = this.#doubtful as Thrown;
+      const what = `the leader has logged no result, and ${name} ${FAILS_EARLY}`;
+      this.#runner.stop(this.#progress.diverged(what, ON_THE_LEADER, cause), true);
+    }
   }
 
   /**
@@ -167,7 +194,9 @@ export class InputLog {
     const isSuspect = premature !== null || this.#isStrict;
     if (isSuspect && !isOld && payload.f !== this.#sources.get(method.run)) {
       if (premature?.code === FAILED) {
-        this.#thrown ??= { index, name, cause: premature.cause };
+        const thrown = { index, name, cause: premature.cause };
+        this.#thrown ??= thrown;
+        this.#doubtful = suggestsOldSchema(thrown.cause) ? thrown : this.#doubtful;
       }
       progress.suspectIndex = index;
     }
@@ -241,7 +270,7 @@ export class InputLog {
       const isCovered = thrown !== null && thrown.index <= index;
       if (own[1] !== checksum) {
         const reason = isCovered
-          ? `${thrown.name} has changed, and fails before the migrations of this version have run`
+          ? `${thrown.name} ${FAILS_EARLY}`
           : "a write has changed or is not deterministic";
         const what = `the results up to entry ${index} are not the acknowledged ones, so ${reason}`;
         const remedy = `${ON_THE_LEADER}. ${this.#backend.remedy}`;
@@ -277,4 +306,14 @@ export class InputLog {
     progress.index = index;
     return bytes;
   }
+}
+
+/**
+ * Whether an error, or its direct cause, is what a missing table, column or field produces. It decides only if the leader's result
+ * is unknown. Stopping for every error would break services whose writes throw on purpose.
+ */
+function suggestsOldSchema(error: unknown): boolean {
+  return [error, error instanceof Error ? error.cause : undefined].some(
+    (each) => each instanceof TypeError || (each instanceof Error && "errcode" in each),
+  );
 }

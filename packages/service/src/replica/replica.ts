@@ -151,7 +151,7 @@ function makeStateMachine(
       progress.upgradeIndex > 0 && backend.canSave ? progress.upgradeIndex + 1 : 0,
     // A database is synced when it closes.
     get snapshotsAtClose() {
-      return effects === null && replica.outvotedIndex === 0;
+      return effects === null && replica.outvotedIndex === 0 && !inputs.isDoubtful;
     },
     acceptsSuccessor: (capabilities) =>
       progress.hasEffects

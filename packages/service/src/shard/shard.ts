@@ -64,6 +64,14 @@ export class Shard {
   }
 
   onLeading(term: number | null): void {
+    try {
+      if (term !== null) {
+        this.#context.replica.inputs.stopIfDoubtful();
+      }
+    } catch (error) {
+      this.#context.group.failApply(error);
+      return;
+    }
     this.#upgrader.tasks.onLeading(term);
     this.#inputs.check();
   }
