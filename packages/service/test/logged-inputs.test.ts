@@ -581,6 +581,41 @@ describe('state: "sqlite"', NEEDS_SQLITE, () => {
     expect(cluster.logOf(3)).not.toContain("DT_SERVICE_DIVERGED");
   });
 
+  test("does not store a failure whose check is beyond its batch", async () => {
+    const Bulky = (
+      migrations: string[],
+      add: (db: Parameters<typeof addSame>[0], input: [number, string]) => number,
+    ) =>
+      defineService({
+        name: "bulky",
+        state: "sqlite",
+        migrations,
+        methods: ({ write, read }) => ({
+          add: write(z.tuple([z.int(), z.string()]), add),
+          count: read((db) => db.all("SELECT 1 FROM notes").length),
+        }),
+      });
+    const Before = Bulky([TABLE], (db, [id]) => addSame(db, id));
+    const After = Bulky([TABLE, COLUMN], (db, [id]) => addWithToken(db, id));
+    const cluster = await Cluster.start(Before, 3);
+    const client = await cluster.connect(Before);
+    await client.add([0, ""]);
+    await cluster.settled();
+    await cluster.stop(3);
+    const check = vi.spyOn(InputWriter.prototype, "check").mockReturnValue();
+    onTestFinished(() => check.mockRestore());
+    for (let id = 1; id <= 40; id++) {
+      await client.add([id, "x".repeat(100_000)]);
+    }
+    check.mockRestore();
+    await client.add([41, ""]);
+    await cluster.run(3, After);
+    await expect.poll(() => cluster.logOf(3)).toContain("add has changed");
+    await cluster.deploy(Before, [3]);
+    await cluster.lead(3);
+    expect(await client.count()).toBe(42);
+  });
+
   test("does not store a failure whose check does not arrive", async () => {
     const cluster = await Cluster.start(V1, 3);
     const client = await cluster.connect(V1);

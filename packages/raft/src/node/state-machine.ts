@@ -202,10 +202,10 @@ export interface AsyncStateMachine<R = unknown> extends Omit<StateMachine<R>, "a
   readonly isolatedBizType?: number;
 
   /**
-   * Called before the commit of a batch that later entries could join. Above 0, the group rolls the store back, waits that long,
+   * Called before the commit of a batch, which later entries could join if `canGrow`. Above 0, the group rolls the store back, waits that long,
    * and applies the batch again with those entries. @internal
    */
-  postponeBatchMs?(): number;
+  postponeBatchMs?(canGrow: boolean): number;
 }
 
 /** Returns the state machine if it is asynchronous, and otherwise null. */

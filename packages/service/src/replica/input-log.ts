@@ -1,4 +1,5 @@
 // Hot path: per write. Bench: apps/bench service.
+import { messageOf } from "@dt/codec/internal";
 import { crc32 as crc32OfText } from "node:zlib";
 import { crc32 } from "@dt/codec";
 import { commandOf } from "../definition/description.ts";
@@ -42,6 +43,7 @@ interface Thrown {
 /** How long and how often a database waits for the leader's result before it stores a failure. */
 const WAIT_MS = 100;
 const MAX_WAITS = 20;
+const MAX_SEEN_ERRORS = 1000;
 
 const FAILS_EARLY = "has changed, and fails before the migrations of this version have run";
 const ON_THE_LEADER =
@@ -59,8 +61,9 @@ export class InputLog {
   readonly #sources = new Map<unknown, number>();
   /** The first one, until a check covers it. */
   #thrown: Thrown | null = null;
-  /** The last one whose error `suggestsOldSchema`. */
+  /** The last one with a new error that `suggestsOldSchema`. Its check also answers for the repetitions of that error. */
   #doubtful: Thrown | null = null;
+  readonly #seenErrors = new Set<string>();
   /** The entry for whose check the current batch waits, and how often it has waited. */
   readonly #awaited = { index: 0, waits: 0 };
   /** The position and the capabilities of the last trial, if it has succeeded. */
@@ -107,14 +110,14 @@ export class InputLog {
   }
 
   /** Keeps a failure out of the database until its check, so that a rollback of the code is enough if the leader has succeeded. */
-  postponeBatchMs(): number {
+  postponeBatchMs(canGrow: boolean): number {
     const index = this.#thrown?.index ?? 0;
     const last = this.#awaited;
-    // A batch waits only for its first failure. Otherwise a stream of bad calls would postpone it forever.
+    // A batch waits only for its first failure, and for doubtful ones. Otherwise a stream of bad calls would postpone it forever.
     const isWaiting = index === last.index ? last.waits > 0 : index > 0 && last.waits === 0;
-    last.waits = isWaiting ? (last.waits + 1) % MAX_WAITS : 0;
+    last.waits = canGrow && (isWaiting || this.isDoubtful) ? (last.waits + 1) % MAX_WAITS : 0;
     last.index = index;
-    if (isWaiting && last.waits === 0) {
+    if (last.waits === 0) {
       this.stopIfDoubtful();
     }
     return last.waits > 0 ? WAIT_MS : 0;
@@ -125,11 +128,11 @@ export class InputLog {
     return this.#progress.suspectIndex > 0 && (this.#doubtful?.index ?? 0) > this.confirmedIndex;
   }
 
-  /** Call it when no check will arrive. Continuing could then lose an acknowledged write. */
+  /** Call it when no check will arrive in time. Continuing could then lose an acknowledged write. */
   stopIfDoubtful(): void {
     if (this.isDoubtful) {
       const { name, cause } = this.#doubtful as Thrown;
-      const what = `the leader has logged no result, and ${name} ${FAILS_EARLY}`;
+      const what = `the replica has received no result, and ${name} ${FAILS_EARLY}`;
       this.#runner.stop(this.#progress.diverged(what, ON_THE_LEADER, cause), true);
     }
   }
@@ -194,13 +197,24 @@ export class InputLog {
     const isSuspect = premature !== null || this.#isStrict;
     if (isSuspect && !isOld && payload.f !== this.#sources.get(method.run)) {
       if (premature?.code === FAILED) {
-        const thrown = { index, name, cause: premature.cause };
-        this.#thrown ??= thrown;
-        this.#doubtful = suggestsOldSchema(thrown.cause) ? thrown : this.#doubtful;
+        this.#onThrown({ index, name, cause: premature.cause });
       }
       progress.suspectIndex = index;
     }
     return this.#record(index, outcome);
+  }
+
+  #onThrown(thrown: Thrown): void {
+    this.#thrown ??= thrown;
+    const key = suggestsOldSchema(thrown.cause)
+      ? `${thrown.name} ${String(thrown.cause)} ${messageOf((thrown.cause as Error).cause)}`
+      : null;
+    if (key !== null && !this.#seenErrors.has(key)) {
+      this.#doubtful = thrown;
+      if (this.#seenErrors.size < MAX_SEEN_ERRORS) {
+        this.#seenErrors.add(key);
+      }
+    }
   }
 
   /** Enables capabilities. If it lists migrations and one fails, nothing is enabled. */

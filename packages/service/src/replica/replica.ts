@@ -141,7 +141,9 @@ function makeStateMachine(
     discardsDigests: (digests) =>
       replica.needsMajorityCode &&
       new Set(digests.flatMap((each) => each.split("/").slice(0, -1))).size > 1,
-    ...(storage.store && { postponeBatchMs: () => inputs.postponeBatchMs() }),
+    ...(storage.store && {
+      postponeBatchMs: (canGrow: boolean) => inputs.postponeBatchMs(canGrow),
+    }),
     onOutvoted,
     get outvotedIndex() {
       return replica.outvotedIndex;
@@ -163,7 +165,7 @@ function makeStateMachine(
   };
 }
 
-/** A replica that is known to be wrong must not pass its state to a new member or a backup. */
+/** A replica that may be wrong must not pass its state to a new member or a backup. */
 function withoutWrongSnapshots(storage: Storage, replica: Replica): Storage {
   const guard =
     <T>(take: (level: number) => T) =>
@@ -171,6 +173,7 @@ function withoutWrongSnapshots(storage: Storage, replica: Replica): Storage {
       if (replica.outvotedIndex > 0 && isStrict(replica.service)) {
         throw replica.progress.diverged("its digest is not the majority's", "Replace the node");
       }
+      replica.inputs.stopIfDoubtful();
       return take(level);
     };
   const { takeSnapshot, streamSnapshot } = storage;

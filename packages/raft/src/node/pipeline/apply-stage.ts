@@ -269,7 +269,7 @@ export class ApplyStage<R> {
           await tasks.awaitable(this.#stateMachine.applyBatch(cursor, results));
         } while (this.#resumes(results));
         this.#checkResults(batch, results);
-        const waitMs = canGrow ? (this.#stateMachine.postponeBatchMs?.() ?? 0) : 0;
+        const waitMs = this.#stateMachine.postponeBatchMs?.(canGrow) ?? 0;
         this.#isPostponed = waitMs > 0;
         if (this.#isPostponed) {
           await tasks.durable?.rollBack();
