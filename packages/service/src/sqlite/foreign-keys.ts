@@ -1,6 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
 import { CONSTRAINT, Rejection } from "../errors.ts";
-import { droppedTable } from "./sql-rules.ts";
 import { quote } from "./tables.ts";
 
 const FIND_ORPHAN = 'SELECT "table" AS child, parent FROM pragma_foreign_key_check LIMIT 1';
@@ -33,17 +32,18 @@ export class ForeignKeys {
     this.mayDefer = this.#db.prepare(FIND_DEFERRED).get() !== undefined;
   }
 
-  /** Whether this text only drops a table to which no row of another table refers. */
-  dropsUnreferenced(sql: string): boolean {
-    const table = droppedTable(sql);
-    if (table === null) {
-      return false;
+  /** The other tables whose rows refer to this one, directly or not. The names are those of the schema. */
+  dependentsOf(table: string): string[] {
+    const found = new Set([table]);
+    for (const parent of found) {
+      for (const { name, from } of this.#db.prepare(FIND_CHILDREN).all(parent)) {
+        const find = `SELECT 1 FROM ${quote(String(name))} WHERE ${quote(String(from))} NOT NULL`;
+        if (this.#db.prepare(find).get() !== undefined) {
+          found.add(String(name));
+        }
+      }
     }
-    const children = this.#db.prepare(FIND_CHILDREN).all(table);
-    return children.every(({ name, from }) => {
-      const find = `SELECT 1 FROM ${quote(String(name))} WHERE ${quote(String(from))} NOT NULL`;
-      return this.#db.prepare(find).get() === undefined;
-    });
+    return [...found].slice(1);
   }
 
   checkAllRows(hasDropped: boolean): void {

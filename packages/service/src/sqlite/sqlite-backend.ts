@@ -22,7 +22,7 @@ import type { Recording, Segment } from "./recording.ts";
 import { ReplicatedFunctions } from "./replicated-functions.ts";
 import { schemaWarnings } from "./schema-warnings.ts";
 import { removeCopies, restoreDatabase, streamDatabase } from "./snapshots.ts";
-import { explainTemporary, usesForeignKeys, wordsOf } from "./sql-rules.ts";
+import { droppedTable, explainTemporary, usesForeignKeys, wordsOf } from "./sql-rules.ts";
 import { addRowidGuards, checksumTables, dropRowidGuards, quote } from "./tables.ts";
 
 /** `_dt_raft` has the group's records, which belong to this replica. `_dt_service` has the `Progress`, which snapshots carry. */
@@ -346,20 +346,28 @@ export class SqliteBackend implements Backend {
     }
   }
 
-  /** A trial with foreign keys fails before a statement that needs them off, and adds its migration to `withoutForeignKeys`. */
+  /** A trial with foreign keys fails if a statement needs them off, and adds its migration to `withoutForeignKeys`. */
   #runMigration(migration: Migration): void {
     const writer = this.#writer;
     const protectsChildren = writer.recording !== null;
     const isWatched = this.#isTrial && this.#hasForeignKeys && !writer.isOldEntry;
     let mustRestart = false;
+    // The tables whose rows a `DROP TABLE` may have changed. That is harmless only if the next statements drop them too.
+    const changed = new Set<string>();
     let lastText = "";
     writer.onText = (sql) => {
       lastText = sql;
       this.#hasDropped ||= protectsChildren && /\bDROP\s+TABLE\b/iu.test(sql);
-      mustRestart ||=
-        isWatched &&
-        !usesForeignKeys(wordsOf(sql), protectsChildren) &&
-        !writer.unlimited(() => this.#foreignKeys.dropsUnreferenced(sql));
+      const table = isWatched && protectsChildren ? droppedTable(sql) : null;
+      if (table === null) {
+        mustRestart ||=
+          changed.size > 0 || (isWatched && !usesForeignKeys(wordsOf(sql), protectsChildren));
+      } else {
+        writer
+          .unlimited(() => this.#foreignKeys.dependentsOf(table))
+          .forEach((each) => changed.add(each));
+        changed.delete(table);
+      }
       if (mustRestart) {
         throw new Error("the migration starts again without foreign keys");
       }
@@ -371,13 +379,13 @@ export class SqliteBackend implements Backend {
         migration(this.state as never);
       }
     } catch (error) {
-      if (!mustRestart) {
+      if (!mustRestart && changed.size === 0) {
         throw explainTemporary(error, lastText);
       }
     } finally {
       writer.onText = null;
     }
-    if (mustRestart) {
+    if (mustRestart || changed.size > 0) {
       this.withoutForeignKeys.add(migration);
       throw new Rejection(CONSTRAINT, "the migration must run without foreign keys");
     }
