@@ -238,6 +238,28 @@ it("fails a wave when an instance has crashed and restarted twice", async () => 
   expect((await fleet.step())?.problems[0]).toBe(`${id} keeps restarting`);
 });
 
+it("fails a wave whose worker closes and restarts beside a stable process", async () => {
+  const fleet = new Fleet("closing", 1);
+  const [id = ""] = await fleet.roll({ healthyMs: HOUR_MS });
+  for (let start = 0; start < 5; start++) {
+    const key = await fleet.addProcess(id, HOUR_MS);
+    expect(await fleet.step()).toMatchObject({ state: start < 4 ? "running" : "failed" });
+    await kv.delete(key);
+  }
+});
+
+it("holds a wave while several processes beside a healthy one may have crashed", async () => {
+  const fleet = new Fleet("unproven", 1);
+  const [id = ""] = await fleet.roll({ healthyMs: HOUR_MS, timeoutMs: HOUR_MS });
+  await fleet.report([id], 2);
+  await fleet.step();
+  await fleet.addProcess(id, HOUR_MS);
+  const key = await fleet.addProcess(id, HOUR_MS);
+  expect(await fleet.step(HOUR_MS + 60_000)).toMatchObject({ state: "running" });
+  await kv.delete(key);
+  expect(await fleet.step()).toMatchObject({ state: "done" });
+});
+
 it("lets no other instance stand in for one that may be in a crash loop", async () => {
   const fleet = new Fleet("crowded", 1);
   const [id = ""] = await fleet.roll({ healthyMs: HOUR_MS, timeoutMs: HOUR_MS });

@@ -139,10 +139,13 @@ export class RolloutDriver {
     return this.#commit(current, observed, advance());
   }
 
-  /** Updates `starts` and `hasCrashed`. Returns the instances with so many records that they may prove to be in a crash loop. */
-  async #observeProcesses(members: readonly Member[], observed: Observed): Promise<string[]> {
+  /** Updates `starts` and `hasCrashed`. Returns the instances that may be in a crash loop, with the number of healthy processes that would disprove it. */
+  async #observeProcesses(
+    members: readonly Member[],
+    observed: Observed,
+  ): Promise<Map<string, number>> {
     const following = members.filter(({ instance }) => isFollowing(instance));
-    const crowded: string[] = [];
+    const crowded = new Map<string, number>();
     const watched: bigint[] = [];
     for (const [id, records] of Map.groupBy(following, ({ instance }) => instance.id)) {
       const known = observed.starts.get(id) ?? { leases: new Set(), first: records.length };
@@ -150,7 +153,9 @@ export class RolloutDriver {
       leases.forEach((lease) => known.leases.add(lease));
       observed.starts.set(id, known);
       watched.push(...(known.leases.size > known.first ? leases : []));
-      crowded.push(...(leases.length >= known.first * (1 + LOOP_RESTARTS) ? [id] : []));
+      if (leases.length >= known.first * (1 + LOOP_RESTARTS)) {
+        crowded.set(id, leases.length - known.first * LOOP_RESTARTS + 1);
+      }
     }
     while (watched.length > 0) {
       for (const { id, remainingMs } of await this.#kv.leases.list(watched.splice(0, MAX_LEASES))) {
@@ -166,7 +171,7 @@ export class RolloutDriver {
     members: readonly Member[],
     { rejected, looping }: Census,
     { sinceMs, term }: Observed,
-    crowded: readonly string[],
+    crowded: ReadonlyMap<string, number>,
   ): Promise<boolean> {
     const nowMs = this.#nowMs();
     const candidates = new Map<bigint, { readonly id: string; readonly ageMs: number }>();
@@ -188,7 +193,7 @@ export class RolloutDriver {
       }
     }
     const leases = candidates.size < neededBy(rollout) ? [] : [...candidates.keys()];
-    const healthy = new Set<string>();
+    const healthy = new Map<string, number>();
     // A new leader resets all leases.
     let isSameLeader = true;
     const onHeader = (header: KvHeader): boolean => (isSameLeader &&= header.term === term);
@@ -196,11 +201,15 @@ export class RolloutDriver {
       for (const lease of await this.#kv.leases.list(leases.splice(0, MAX_LEASES), { onHeader })) {
         const candidate = candidates.get(lease.id);
         if (candidate !== undefined && lease.ttlMs - lease.remainingMs < candidate.ageMs) {
-          healthy.add(candidate.id);
+          healthy.set(candidate.id, (healthy.get(candidate.id) ?? 0) + 1);
         }
       }
     }
-    crowded.filter((id) => !healthy.has(id)).forEach((id) => suspects.add(id));
+    for (const [id, needed] of crowded) {
+      if ((healthy.get(id) ?? 0) < needed) {
+        suspects.add(id);
+      }
+    }
     const isTolerated = suspects.size <= toleratedBy(rollout);
     return isSameLeader && isTolerated && healthy.size >= neededBy(rollout);
   }
@@ -255,9 +264,12 @@ function takeCensus(members: readonly Member[], { starts, hasCrashed }: Observed
   const idsOf = (test: (each: RunningInstance) => boolean): Set<string> =>
     new Set(members.flatMap(({ instance }) => (test(instance) ? instance.id : [])));
   const rejected = idsOf(({ status }) => status === "rejected");
+  const present = new Set(members.map(({ node }) => node.lease));
   const looping = idsOf(({ id }) => {
     const { leases, first } = starts.get(id) ?? { leases: new Set<bigint>(), first: 1 };
-    const crashes = [...leases].filter((lease) => hasCrashed.get(lease)).length;
+    // A process of the wave's start may close its settings when it fails. Once it has ended, every new one is a restart.
+    const hasEnded = [...leases].slice(0, first).some((lease) => !present.has(lease));
+    const crashes = [...leases].filter((lease) => hasEnded || hasCrashed.get(lease)).length;
     return Math.min(crashes, leases.size - first) >= first * LOOP_RESTARTS;
   });
   const alive = idsOf(
