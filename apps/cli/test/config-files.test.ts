@@ -33,6 +33,7 @@ function publish(line: string, files: Record<string, string>): Promise<Finished>
 /** Returns the properties of a Spring application, for which the first source wins. */
 async function spring(path: string): Promise<object> {
   const response = await fetch(`http://127.0.0.1:${cluster.nodes[0]?.httpPort}/v1/spring/${path}`);
+  expect(response.status).toBe(200);
   const { propertySources } = (await response.json()) as { propertySources: { source: object }[] };
   return Object.assign({}, ...propertySources.map(({ source }) => source).toReversed()) as object;
 }
@@ -141,6 +142,22 @@ pool: 5
         "l[1]": "y",
       });
     }
+  });
+
+  it("warns of an edit in another spelling", async () => {
+    await publish("spelled", { "a.properties": "api.secret-key=a" });
+    const { stderr } = await config("draft spelled api/secretKey=b");
+    expect(stderr).toContain("api/secretKey is another spelling of api.secret-key");
+  });
+
+  it("serves no other application's file to one that was named or published", async () => {
+    write("apart", { "web.yml": "db: web", "web-admin.yml": "db: admin", "pay-prod.yml": "x: 1" });
+    await config("import apart --prefix apart --application web --application web-admin");
+    await config("publish apart/pay --from -", "db: own");
+    await config("publish apart/foo-bar --from -", "a: 1");
+    expect(await spring("web/admin/apart")).toEqual({ db: "web" });
+    expect(await spring("pay/prod/apart")).toEqual({ db: "own" });
+    await expect(spring("foo/default/apart")).rejects.toThrow("404");
   });
 
   it("names the keys in which YAML overrides a properties file of the same name", async () => {

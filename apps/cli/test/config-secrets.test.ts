@@ -98,6 +98,9 @@ it("masks an inherited secret after promotions, and withholds it from a script o
   await config("secret live/web other");
   expect((await config("get live/web")).stdout).toBe("queue/name: ******\n");
   expect((await config("export live/web --format env")).stdout).toBe("QUEUE_NAME=hunter9\n");
+  await config("promote qa/web test/web");
+  await config("secret test queue");
+  expect((await config("export test/web")).code).toBe(2);
   await config("secret qa/web queue");
   expect((await config("export qa/web")).code).toBe(2);
   await config("draft qa/web port=1");

@@ -369,7 +369,12 @@ function withDelivery(command: Command): Command {
         .argParser(nonEmpty)
         .conflicts("format"),
     )
-    .option("--base <namespace>", "also use this namespace, with lower precedence", append, [])
+    .option(
+      "--base <namespace>",
+      "also use this namespace, with lower precedence; repeatable",
+      append,
+      [],
+    )
     .addOption(
       new Option("--mode <octal>", "permissions of the file")
         .argParser(fileMode)

@@ -164,7 +164,7 @@ export class Releases {
     }
     const own = ownSecrets({ ...seen.policy, ...change, secrets });
     await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, own, schema)]);
-    if (secrets.some((key) => !seen.policy.secrets.includes(key))) {
+    if (own.some((key) => !ownSecrets(seen.policy).includes(key))) {
       await markInProfiles(this.#kv, this.#keys, own.map(checkedKey));
     }
   }
@@ -500,7 +500,11 @@ function checkNote({ author, onBehalfOf = "", comment = "" }: ReleaseNote): void
 
 function rejectViolations(problems: readonly string[], violatesSchema: boolean = true): void {
   if (problems.length > 0) {
-    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems, violatesSchema });
+    throw new KvError({
+      code: "DT_KV_RELEASE_INVALID",
+      problems,
+      ...(violatesSchema && { violatesSchema }),
+    });
   }
 }
 

@@ -89,12 +89,12 @@ function profilesIn(read: () => Documents): string[] | undefined {
   }
 }
 
-/** Returns the documents of each application. Without `grouping`, there is one. Throws like `readDocuments`. */
+/** Returns the documents of each application. Without `grouping`, there is one. With `named`, the others record their files. Throws like `readDocuments`. */
 export function toApplications(
   sources: Sources,
   options: SourceOptions,
   grouping: Grouping | null,
-  recordsFiles: boolean = false,
+  named?: readonly string[],
 ): Map<string, Documents> {
   const subject = `${sources.path} cannot be published`;
   const typed = { ...options, keepsTypes: true };
@@ -116,7 +116,8 @@ export function toApplications(
     for (const [profile, own] of Map.groupBy(all, (each) => each.profile)) {
       const source = sourceOf({ application, profile });
       const values = order.mark(source, toValues(groups.get(source) ?? []));
-      const files = recordsFiles ? [...new Set(own.map(({ file }) => stemOf(file)))] : undefined;
+      const open = named?.includes(application) ? [] : own;
+      const files = named && [...new Set(open.map(({ file }) => stemOf(file)))];
       profiles.set(profile, { values, files, mergedProfiles: [] });
     }
     const common = profiles.get("") ?? { values: new Map() };

@@ -1,10 +1,10 @@
 import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
-import { maskChanges, secretsOf } from "@dt/kv/internal";
+import { fold, maskChanges, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { withTree, withTreeToRead } from "../../client/connect.ts";
 import { readInput } from "../../input.ts";
 import type { OutputFormat } from "../../output.ts";
-import { print } from "../../terminal.ts";
+import { print, warn } from "../../terminal.ts";
 import { warnOfDeniedMarks } from "../hidden-keys.ts";
 import { printChanges } from "../inspect/diff-command.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
@@ -43,6 +43,16 @@ export async function changeDraft(
   const seen = await connect(context, options, (tree) => change(new Releases(tree, namespace)));
   const differences = diffValues(seen.base?.values ?? new Map(), seen.values);
   warnOfDeniedMarks(terminal, options.reveal || differences.length === 0 ? [] : [seen]);
+  const spellings = Map.groupBy(seen.values.keys(), (key) => fold(key).join());
+  for (const key of differences.flatMap((each) => (each.after ? each.key : []))) {
+    const other = spellings.get(fold(key).join())?.find((each) => each !== key);
+    if (other !== undefined) {
+      warn(
+        terminal.stderr,
+        `${key} is another spelling of ${other}; keep one, or a reader may get the wrong value`,
+      );
+    }
+  }
   await printChanges(
     terminal,
     maskChanges(differences, options.reveal ? [] : secretsOf(seen)),

@@ -37,11 +37,16 @@ export async function importRepository(
   } as const;
   const sources = await readRepository(terminal, directory);
   const read = (profiles: Iterable<string>): Map<string, Documents> =>
-    toApplications(sources, options, byApplication(options.application, new Set(profiles)), true);
+    toApplications(
+      sources,
+      options,
+      byApplication(options.application, new Set(profiles)),
+      options.application,
+    );
   const applications = read([...read([]).values()].flatMap(({ profiles }) => [...profiles.keys()]));
   const [first] = applications.values();
   printNotes(terminal, [...(first?.notes ?? []), ...unsupportedIn(applications)]);
-  printNotes(terminal, ambiguousIn(applications, options.application));
+  printNotes(terminal, ambiguousIn(applications));
   const prefix = options.prefix === undefined ? "" : `${trimKey(options.prefix)}/`;
   const plans: Plan[] = [];
   for (const [name, documents] of applications) {
@@ -76,11 +81,11 @@ async function readRepository(terminal: Terminal, path: string): Promise<Sources
   return { path, files };
 }
 
-/** Warns of each name with a dash, unless `named` has its application, or a shared file or document has its profile. */
-function ambiguousIn(applications: Map<string, Documents>, named: readonly string[]): string[] {
+/** Warns of each recorded name with a dash, unless a shared file or document has its profile. */
+function ambiguousIn(applications: Map<string, Documents>): string[] {
   const found = new Set<string>();
   for (const [application, { common, profiles }] of applications) {
-    const parts = [SHARED, ...named].includes(application) ? [] : [common, ...profiles.values()];
+    const parts = application === SHARED ? [] : [common, ...profiles.values()];
     for (const file of parts.flatMap(({ files = [] }) => files)) {
       const profile = file.slice(application.length + 1);
       if (file.includes("-") && applications.get(SHARED)?.profiles.has(profile) !== true) {

@@ -65,7 +65,7 @@ export async function springEnvironment(
   // Spring Boot requests the default profile before the active ones, and a 404 would stop it.
   if (
     sources.length === 0 &&
-    !(profileList === "default" && (await hasProfiles(access, selection)))
+    !(profileList === "default" && (await hasProfiles(reader, access, request, selection)))
   ) {
     for (const each of names) {
       admitted.acl.check(admitted.caller, "read", new ReleaseKeys(directory + each).current);
@@ -162,8 +162,12 @@ async function find(
     const [name = ""] = source.path;
     sources.push(...own.filter(({ keys }) => keys === source.keys));
     // The owner of a similar name must not be able to add settings to a published application.
-    const isClosed = admitted.acl.guard.isOn && own.some(({ path }) => path.join("/") === name);
-    const isFound = own.some(({ files }) => files.includes(source.path.join("-")));
+    const isClosed = own.some(
+      ({ path, files }) => path[0] === name && (admitted.acl.guard.isOn || files.length === 0),
+    );
+    const isFound = own.some(
+      ({ keys, files }) => keys === source.keys || files.includes(source.path.join("-")),
+    );
     if (name !== SHARED && !isClosed && !isFound) {
       sources.push(...(await findFile(reader, access, request, selection, source)));
     }
@@ -203,8 +207,21 @@ async function findFile(
   return found;
 }
 
-/** Whether the caller may read a namespace that can be a profile of these applications, such as `web/prod` or `web-prod`. */
-async function hasProfiles(access: Access, { directory, names }: Selection): Promise<boolean> {
+/** Whether the caller may read a namespace that can be a profile of these applications, such as `web/prod` or an imported `web-prod`. */
+async function hasProfiles(
+  reader: ReleaseReader,
+  access: Access,
+  request: ReleaseRequest,
+  { directory, names }: Selection,
+): Promise<boolean> {
+  const isImported = async (key: string): Promise<boolean> => {
+    const keys = new ReleaseKeys(key.slice("config/".length));
+    const file = keys.namespace.slice(directory.length).replace("/", "-");
+    const mayRead = access.admitted.may("read", keys.releases);
+    return (
+      mayRead && (await reader.read(access, keys, { ...request, hasId: false, file })) !== null
+    );
+  };
   const starts = [SHARED, ...names].flatMap((name) => [
     `${name}/`,
     ...splitsOf(name).map(([application, profile]) => `${sourceOf({ application, profile })}-`),
@@ -215,7 +232,12 @@ async function hasProfiles(access: Access, { directory, names }: Selection): Pro
     const page = await access.tree.listKeys(parent, { startAfter }).catch(unlessUnusable);
     for (const { key, kind } of page?.entries ?? []) {
       const isNamespace = kind === "directory" && !OWN_NAMES.has(key.slice(parent.length + 1));
-      if (isNamespace && key.startsWith(start) && access.admitted.may("read", `${key}/current`)) {
+      if (
+        isNamespace &&
+        key.startsWith(start) &&
+        access.admitted.may("read", `${key}/current`) &&
+        (startAfter === undefined || (await isImported(key).catch(unlessUnusable)))
+      ) {
         return true;
       }
     }

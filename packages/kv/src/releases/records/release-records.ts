@@ -58,7 +58,7 @@ export interface Release {
   readonly timeMs: number;
   /** The Spring profiles whose documents were merged into the values. Absent if that is unknown, as in releases of 0.4.0. */
   readonly mergedProfiles?: readonly string[] | undefined;
-  /** The files that `dt config import` last read for this namespace, without their extensions. */
+  /** The files that `dt config import` last read for this namespace, without their extensions. Empty if `--application` has named it. */
   readonly files?: readonly string[] | undefined;
 }
 

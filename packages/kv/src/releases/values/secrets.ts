@@ -33,7 +33,7 @@ export function isSecret(key: string, secrets: readonly string[]): boolean {
 }
 
 /** Returns the names in a key's path, without case and punctuation. In a variable's name, `_` separates them. */
-function fold(key: string): string[] {
+export function fold(key: string): string[] {
   return key
     .split("/")
     .map(nameOf)
