@@ -29,7 +29,7 @@ function vendor(output) {
   const scratch = mkdtempSync(join(tmpdir(), "dt-vendor-"));
   try {
     const all = withDependencies([...names, ...old.map((file) => libraryOf(file))]);
-    const files = all.map((name) => packLibrary(name, output, scratch));
+    const files = all.map((name) => packLibrary(name, output, scratch, true));
     old.filter((file) => !files.includes(file)).forEach((file) => rmSync(join(output, file)));
     console.log(`${files.join("\n")}\nIn ${project}, run: npm install ./vendor/dt-*.tgz`);
   } finally {

@@ -34,8 +34,9 @@ export function withDependencies(names) {
  * @param {string} name
  * @param {string} output
  * @param {string} scratch
+ * @param {boolean} isVendored The project installs the tarballs of its dependencies too.
  */
-export function packLibrary(name, output, scratch) {
+export function packLibrary(name, output, scratch, isVendored = false) {
   const staged = join(scratch, name, "package");
   const packed = join(scratch, `${name}.tgz`);
   fs.mkdirSync(dirname(staged));
@@ -45,7 +46,7 @@ export function packLibrary(name, output, scratch) {
 
   const manifest = readManifest(staged);
   // pnpm fetches a dependency from the registry even if the project has its tarball. No package manager fetches an optional peer.
-  for (const each of ownDependencies(manifest)) {
+  for (const each of isVendored ? ownDependencies(manifest) : []) {
     (manifest.peerDependencies ??= {})[each] = manifest.dependencies[each];
     (manifest.peerDependenciesMeta ??= {})[each] = { optional: true };
     delete manifest.dependencies[each];

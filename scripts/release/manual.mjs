@@ -60,9 +60,16 @@ export function stageLibraryManual(directory, name) {
   manual.forEach((page) => cpSync(join(root, page), packedPath(page)));
   for (const page of [`${home}README.md`, `${home}CHANGELOG.md`, ...manual]) {
     const file = packedPath(page);
-    const text = readFileSync(file, "utf8").replaceAll(LINK, (link, label, href) => {
+    const original = readFileSync(file, "utf8");
+    const needsCommand = original.includes("npx dt");
+    const text = original.replaceAll(LINK, (link, label, href) => {
       if (href === undefined) {
-        return link.replaceAll('from "dt/', 'from "@dt/');
+        // `npx dt` needs the `dt` package, and would otherwise download an unrelated one.
+        return needsCommand
+          ? link
+          : link
+              .replaceAll('from "dt/', 'from "@dt/')
+              .replace(/\.\/dt-[\d.]+tgz/u, "./vendor/dt-*.tgz");
       }
       const target = join(dirname(page), href);
       return (target.startsWith(home) || target.startsWith("docs/")) &&
