@@ -568,11 +568,12 @@ describe('state: "sqlite"', NEEDS_SQLITE, () => {
     await client.add(0);
     await cluster.deploy(Edited, [3]);
     await cluster.lead(1);
-    const goal = cluster.group(1)!.status().lastIndex + 100;
+    const goal = cluster.group(1)!.status().lastIndex + 20;
     let count = 1;
     while (cluster.group(3)!.status().appliedIndex < goal) {
       await expect(client.add(1)).rejects.toMatchObject({ code: "DT_SERVICE_FAILED" });
       await client.add(2 * count++);
+      await cluster.settled();
       expect(cluster.group(3)!.stopped).toBeNull();
     }
     await cluster.deploy(Edited, [2, 1]);

@@ -204,7 +204,7 @@ describe("a release", NEEDS_SQLITE, () => {
     `DELETE FROM customers WHERE id = 2 /* no DROP TABLE */; CREATE TABLE junk (a); DROP TABLE main.junk;
     CREATE TABLE "a-""b" (id PRIMARY KEY, up REFERENCES "a-""b"); INSERT INTO [a-"b] VALUES (1, 1); DROP TABLE "a-""b";
     CREATE TABLE é (id PRIMARY KEY); CREATE TABLE b (id REFERENCES é ON DELETE CASCADE);
-    INSERT INTO é VALUES (1); INSERT INTO b VALUES (1); DROP TABLE IF EXISTS é; DROP TABLE /* x */ [b];`,
+    INSERT INTO é VALUES (1); INSERT INTO b VALUES (1); DROP TABLE IF EXISTS é; DROP INDEX IF EXISTS i; DROP TABLE /* x */ [B];`,
   );
 
   test.each([

@@ -1,5 +1,4 @@
 // Hot path: per write. Bench: apps/bench service.
-import { messageOf } from "@dt/codec/internal";
 import { crc32 as crc32OfText } from "node:zlib";
 import { crc32 } from "@dt/codec";
 import { commandOf } from "../definition/description.ts";
@@ -43,7 +42,6 @@ interface Thrown {
 /** How long and how often a database waits for the leader's result before it stores a failure. */
 const WAIT_MS = 100;
 const MAX_WAITS = 20;
-const MAX_SEEN_ERRORS = 1000;
 
 const FAILS_EARLY = "has changed, and fails before the migrations of this version have run";
 const ON_THE_LEADER =
@@ -61,9 +59,8 @@ export class InputLog {
   readonly #sources = new Map<unknown, number>();
   /** The first one, until a check covers it. */
   #thrown: Thrown | null = null;
-  /** The last one with a new error that `suggestsOldSchema`. Its check also answers for the repetitions of that error. */
+  /** The last one whose error `suggestsOldSchema`. Each needs its own check, because different causes share a message. */
   #doubtful: Thrown | null = null;
-  readonly #seenErrors = new Set<string>();
   /** The entry for whose check the current batch waits, and how often it has waited. */
   readonly #awaited = { index: 0, waits: 0 };
   /** The position and the capabilities of the last trial, if it has succeeded. */
@@ -206,15 +203,7 @@ export class InputLog {
 
   #onThrown(thrown: Thrown): void {
     this.#thrown ??= thrown;
-    const key = suggestsOldSchema(thrown.cause)
-      ? `${thrown.name} ${String(thrown.cause)} ${messageOf((thrown.cause as Error).cause)}`
-      : null;
-    if (key !== null && !this.#seenErrors.has(key)) {
-      this.#doubtful = thrown;
-      if (this.#seenErrors.size < MAX_SEEN_ERRORS) {
-        this.#seenErrors.add(key);
-      }
-    }
+    this.#doubtful = suggestsOldSchema(thrown.cause) ? thrown : this.#doubtful;
   }
 
   /** Enables capabilities. If it lists migrations and one fails, nothing is enabled. */

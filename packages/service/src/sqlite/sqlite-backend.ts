@@ -361,12 +361,13 @@ export class SqliteBackend implements Backend {
       const table = isWatched && protectsChildren ? droppedTable(sql) : null;
       if (table === null) {
         mustRestart ||=
-          changed.size > 0 || (isWatched && !usesForeignKeys(wordsOf(sql), protectsChildren));
+          (changed.size > 0 && !/^\s*DROP\b[^;]*(?:;\s*)?$/iu.test(wordsOf(sql))) ||
+          (isWatched && !usesForeignKeys(wordsOf(sql), protectsChildren));
       } else {
         writer
           .unlimited(() => this.#foreignKeys.dependentsOf(table))
-          .forEach((each) => changed.add(each));
-        changed.delete(table);
+          .forEach((each) => changed.add(foldName(each)));
+        changed.delete(foldName(table));
       }
       if (mustRestart) {
         throw new Error("the migration starts again without foreign keys");
@@ -472,6 +473,11 @@ export class SqliteBackend implements Backend {
       this.#hasForeignKeys = isOn;
     }
   }
+}
+
+/** SQLite ignores only the case of ASCII letters. */
+function foldName(name: string): string {
+  return name.replaceAll(/[A-Z]/gu, (letter) => letter.toLowerCase());
 }
 
 function hasSqlLevel({ seed, level = 0 }: WriteStart): boolean {
