@@ -30,7 +30,8 @@ test("three busy logs share their syncs by default, and scrubbing and inspection
   }
   for (const [i, { log, maker }] of members.entries()) {
     const scrubbed = await all(log.scrub?.(1, maker.lastIndex) ?? []);
-    expect(scrubbed).toEqual(maker.records.map((): unknown => expect.any(Number)));
+    // Each record takes 56 bytes.
+    expect(scrubbed).toEqual([56 * maker.records.length]);
     expect(await all(inspectLog(join(data.path, String(i + 1))))).toHaveLength(maker.lastIndex);
   }
 });
