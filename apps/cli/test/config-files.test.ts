@@ -147,12 +147,15 @@ pool: 5
   it("warns of an edit in another spelling", async () => {
     await publish("spelled", { "a.properties": "api.secret-key=a" });
     const { stderr } = await config("draft spelled api/secretKey=b");
-    expect(stderr).toContain("api/secretKey is another spelling of api.secret-key");
+    expect(stderr).toContain("dt: warning: api/secretKey is another spelling of api.secret-key");
   });
 
   it("serves no other application's file to one that was named or published", async () => {
     write("apart", { "web.yml": "db: web", "web-admin.yml": "db: admin", "pay-prod.yml": "x: 1" });
     await config("import apart --prefix apart --application web --application web-admin");
+    await config("import apart --prefix named");
+    await config("import apart --prefix named --application pay-prod");
+    await expect(spring("pay/prod/named")).rejects.toThrow("404");
     await config("publish apart/pay --from -", "db: own");
     await config("publish apart/foo-bar --from -", "a: 1");
     expect(await spring("web/admin/apart")).toEqual({ db: "web" });

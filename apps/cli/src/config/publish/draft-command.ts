@@ -4,7 +4,8 @@ import type { CliContext } from "../../cli-context.ts";
 import { withTree, withTreeToRead } from "../../client/connect.ts";
 import { readInput } from "../../input.ts";
 import type { OutputFormat } from "../../output.ts";
-import { print, warn } from "../../terminal.ts";
+import { printNotes } from "../../read-documents.ts";
+import { print } from "../../terminal.ts";
 import { warnOfDeniedMarks } from "../hidden-keys.ts";
 import { printChanges } from "../inspect/diff-command.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
@@ -47,10 +48,10 @@ export async function changeDraft(
   for (const key of differences.flatMap((each) => (each.after ? each.key : []))) {
     const other = spellings.get(fold(key).join())?.find((each) => each !== key);
     if (other !== undefined) {
-      warn(
-        terminal.stderr,
-        `${key} is another spelling of ${other}; keep one, or a reader may get the wrong value`,
-      );
+      spellings.delete(fold(key).join());
+      printNotes(terminal, [
+        `warning: ${key} is another spelling of ${other}; keep one, or a reader may get the wrong value`,
+      ]);
     }
   }
   await printChanges(

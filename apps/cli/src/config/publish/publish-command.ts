@@ -192,7 +192,7 @@ export async function publishPlans(
   const only = targetOf(options);
   const isJson = options.output === "json";
   const rolling = rollingOf(options);
-  const changed = plans.filter(({ changes }) => changes.length > 0);
+  const changed = plans.filter((each) => each.changes.length > 0 || settlesName(each));
   warnOfDeniedMarks(terminal, options.reveal ? [] : changed.map(({ seen }) => seen));
   for (const { namespace, preview, lost } of changed) {
     context.namespace = namespace;
@@ -266,6 +266,11 @@ export async function publishPlans(
       await followRollout(context, namespace, release, options);
     }
   }
+}
+
+/** Whether `--application` now settles a name that the current release records as ambiguous. */
+function settlesName({ files, seen }: Plan): boolean {
+  return files?.length === 0 && seen.base?.files?.some((file) => file.includes("-")) === true;
 }
 
 async function prepare(
