@@ -142,7 +142,8 @@ async function measure(
   }
   let count = 0;
   const next = (): Promise<unknown> => call({ key: `key ${count++ % KEYS}`, amount: 1 });
-  await next();
+  // These keys reach every shard, so none is still starting during the measurement.
+  await Promise.all(Array.from({ length: 32 }, next));
   const usedSeconds = (): number =>
     processorSeconds([process.pid, ...children.map(({ pid }) => pid)]) ?? 0;
   let cpuSeconds = 0;
