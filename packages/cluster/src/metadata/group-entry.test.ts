@@ -1,3 +1,4 @@
+import { resolveGroupOptions } from "@dt/raft";
 import { describe, expect, it } from "vitest";
 import { ServerError } from "../errors.ts";
 import { checkGroupEntry, decodeGroupEntry, encodeGroupEntry, groupIdOf } from "./group-entry.ts";
@@ -18,6 +19,14 @@ describe("a group entry", () => {
     const later = { ...ENTRY, options: {}, zone: { name: "east" } };
     const text = encodeGroupEntry(2, checkGroupEntry(2, later));
     expect(decodeGroupEntry(2, Buffer.from(text))).toEqual(later);
+  });
+
+  it("stores fastFailover, which 0.4.0 rejects, only if it is off", () => {
+    const stored = (options: object): unknown =>
+      JSON.parse(encodeGroupEntry(2, checkGroupEntry(2, { ...ENTRY, options }))).options;
+    const resolved = resolveGroupOptions();
+    expect(stored(resolved)).toEqual({ ...resolved, fastFailover: undefined });
+    expect(stored({ fastFailover: false })).toEqual({ fastFailover: false });
   });
 
   it("is rejected with a list of all its problems", () => {

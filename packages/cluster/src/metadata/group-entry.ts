@@ -18,6 +18,12 @@ const nodeIds = z
   .min(1)
   .refine((ids) => new Set(ids).size === ids.length, "contains a node twice");
 
+/** Resolved options contain `fastFailover: true`, with which a node of 0.4.0 or earlier would not start the group. */
+const OPTIONS = z.record(z.string(), z.union([z.number(), z.boolean()])).overwrite((options) => {
+  const { fastFailover, ...others } = options;
+  return fastFailover === true ? others : options;
+});
+
 const ENTRY = z
   .looseObject({
     /** The kind of the group, as registered by `registerGroupKind`. */
@@ -41,7 +47,7 @@ const ENTRY = z
       zones.length > 0 ? zones : undefined,
     ).optional(),
     /** Options of `@dt/raft` for this group. They override those of the kind and the node. */
-    options: z.record(z.string(), z.union([z.number(), z.boolean()])).default({}),
+    options: OPTIONS.default({}),
     /** `removed` makes the nodes delete the group's data. */
     state: z.enum(["wanted", "removed"]),
     /** Distinguishes groups that had the same id. A later one has a higher number. */
@@ -66,7 +72,7 @@ const ENTRY = z
  * - `founders`: the initial members, which never change.
  * - `leaderZones`: the group's own preferred leader zones.
  * - `replicas`: the wanted replica count, which can exceed the number of `members`.
- * - `options`: group options, which override those of the kind and the server.
+ * - `options`: group options, which override those of the kind and the server. `fastFailover` can only be turned off.
  * - `state`: `wanted` or `removed`.
  * - `incarnation` and `previous`: this use of the group id, and the removed group that used it before.
  */
