@@ -165,6 +165,8 @@ export class GroupCluster {
   readonly #secrets = new SimRandom(1);
   /** Intercepts each message. Returns the message to deliver, or null to drop it. */
   onWay: (message: Message) => Message | null = (message) => message;
+  /** Adapts the transport of a node, from its next start. */
+  wrapTransport = (transport: RaftTransport): RaftTransport => transport;
   /** The network delay. */
   travelMs = 1;
   /** Each node's quiescent groups. Empty if quiescence is disabled. */
@@ -364,7 +366,7 @@ export class GroupCluster {
         dispatcher: node.dispatcher,
         clock: this.clock,
         ...(this.ticker && { ticker: this.ticker }),
-        transport: this.#transportOf(node.id),
+        transport: this.wrapTransport(this.#transportOf(node.id)),
         logger: this.logger,
         drawSecret: () => (BigInt(this.#secrets.bits()) << 32n) | BigInt(this.#secrets.bits()),
         snapshotSlots: this.slots,

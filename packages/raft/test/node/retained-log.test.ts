@@ -181,6 +181,34 @@ describe("a log that is the data", () => {
     expect(await readFrom(other.group, mark)).toEqual(await readFrom(group, mark));
   });
 
+  test("S20 lets a leader with only later snapshots promote an observer, on a transport without inspect", async () => {
+    const cluster = await journals(2);
+    const { id, group } = await cluster.leader();
+    const { members } = group.configuration;
+    const demoted = group.changeMembers({
+      voters: members.filter(({ nodeId }) => nodeId === id),
+      observers: members.filter(({ nodeId }) => nodeId !== id),
+    });
+    const [, , mark = 0] = await fill(cluster, group);
+    await demoted;
+    await keepFrom(cluster, group, mark);
+    await cluster.stop(id);
+    const { snapshots } = cluster.node(id);
+    for (const early of (await snapshots!.open()).filter(({ index }) => index < mark)) {
+      await snapshots!.remove(early.id);
+    }
+    cluster.wrapTransport = (transport) => {
+      delete transport.inspect;
+      return transport;
+    };
+    await cluster.start(id);
+    const outcome = (await cluster.leader()).group
+      .changeMembers({ voters: members, observers: [] }, { timeoutMs: 1000 })
+      .then(() => "promoted", String);
+    await cluster.run(1500);
+    expect(await outcome).toBe("promoted");
+  });
+
   test("S20 stays complete across a restart from the newest snapshot", async () => {
     const cluster = await journals(1);
     const { group } = await cluster.leader();

@@ -206,7 +206,7 @@ export class ReplicaRepair<R> {
   /** The observers that may have entries but no state yet, because this leader sends the snapshot last. Null if it does not. */
   statelessAmong(ids: readonly NodeId[]): Promise<NodeId[]> | null {
     const { core, inspector, integrity } = this.#parts;
-    if (integrity.lack() === Lack.nothing) {
+    if (integrity.lack() === Lack.nothing || this.#deps.transport.inspect === undefined) {
       return null;
     }
     return inspector
