@@ -14,7 +14,8 @@ import { connect, defineService, type Method, type Service } from "../src/index.
 import { InspectCommand } from "../src/inspection/protocol.ts";
 import { SlowCalls } from "../src/shard/slow-calls.ts";
 import { PeerReports } from "../src/watchdog/peer-reports.ts";
-import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { Watchdog } from "../src/watchdog/watchdog.ts";
+import { Cluster, errorLog, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
 
 const PROGRAM = new URL("blocking-process.kit.js", import.meta.url);
 type Blocking = Service<{ add: Method<boolean, number>; count: Method<boolean, number, "read"> }>;
@@ -171,6 +172,16 @@ test("a call does not wait for a whole round of live reads", async () => {
   expect(
     await until("the round to start", () => client.runs().then((count) => count || null)),
   ).toBeLessThan(250);
+});
+
+test("the watchdog accepts TLS options that are a Proxy", () => {
+  const tls = new Proxy({ ca: new Proxy(rootCertificates.slice(0, 1), {}) }, {});
+  const node = { peerSecurity: () => ({ clientOptions: { tls } }) };
+  const group = { groupId: 2, configuration: { members: [] } };
+  const watchdog = new Watchdog("a", group as never, node as never, Infinity, errorLog().logger);
+  onTestFinished(() => watchdog.close());
+  expect(() => watchdog.enter("add", 1)).not.toThrow();
+  watchdog.leave();
 });
 
 test("the watchdog accepts certificates that were Buffers, and returns the error of a member that is down", async () => {

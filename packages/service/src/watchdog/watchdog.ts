@@ -2,6 +2,7 @@
 import { Worker } from "node:worker_threads";
 import type { GroupNode } from "@dt/cluster";
 import type { Logger, RaftGroup } from "@dt/raft";
+import type { ClientTls } from "@dt/rpc";
 import { CREDENTIAL_SOURCES } from "@dt/rpc/internal";
 import { Slot, type WatchedReplica } from "./protocol.ts";
 
@@ -53,7 +54,7 @@ export class Watchdog {
         peers: group.configuration.members
           .filter(({ nodeId }) => nodeId !== group.nodeId)
           .map(({ host, port }) => ({ host, port })),
-        tls,
+        tls: tls && plainTls(tls),
         login: auth && CREDENTIAL_SOURCES.get(auth),
       };
     };
@@ -88,6 +89,14 @@ export class Watchdog {
     clearInterval(this.#timer);
     thread?.postMessage([this.#id], []);
   }
+}
+
+/** A message to a thread cannot hold a Proxy, which some configuration libraries return. */
+function plainTls(tls: ClientTls): ClientTls {
+  const { cert, key, passphrase, minVersion, ciphers, serverName } = tls;
+  const ca = tls.ca && [tls.ca].flat();
+  const plain = { ca, cert, key, passphrase, minVersion, ciphers, serverName };
+  return plain satisfies Record<keyof ClientTls, unknown> as ClientTls;
 }
 
 /** Starts the thread once. Resolves when it watches, or when its failure is logged. */
