@@ -283,6 +283,20 @@ test("a record with a history field of its own still names its job", async () =>
   }
 });
 
+test("a dead job without its deadLetter names the original job", async () => {
+  const { mq } = await start();
+  await mq.createTopic("dead");
+  const queue = mq.topic<string>("t").queue("q", { deadLetterTopic: "dead" });
+  await queue.send("job", { keepResult: true, maxTries: 1 });
+  const worker = queue.worker(QUIET);
+  await worker.run(() => {
+    void worker.close();
+    throw new Error("failed");
+  });
+  const { deadLetter: _, ...job } = (await queue.list("dead")).jobs[0] as JobRef;
+  await expect(queue.result(job)).rejects.toMatchObject({ code: "DT_MQ_JOB_FAILED" });
+});
+
 test("the handle of a lost dead job does not reach another dead letter", async () => {
   const { mq, save, restore } = await start();
   await mq.createTopic("dead");

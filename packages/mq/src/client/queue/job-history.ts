@@ -4,8 +4,7 @@ import {
   type JobName,
   type ListedJob,
 } from "../../command/queue.ts";
-import { isHistoryName } from "../../history.ts";
-import type { AnyJobInfo, JobRef } from "./job-info.ts";
+import { historyOf, type AnyJobInfo, type JobRef } from "./job-info.ts";
 import { JOB_CALL, unlessLevel, type QueueCalls } from "./queue-calls.ts";
 
 const LAST = Number.MAX_SAFE_INTEGER;
@@ -89,16 +88,9 @@ export function nameOf(job: JobRef | string): JobName & Pick<JobRef, "history"> 
   return typeof job === "string" ? { id: Buffer.from(job).toString("base64") } : positionOf(job);
 }
 
-/** The history of a dead job is that of another partition. An application's record may have a `history` of its own. */
-export function positionOf({
-  offset,
-  history,
-  deadLetter,
-}: JobRef): Pick<JobRef, "offset" | "history"> {
-  return {
-    offset,
-    history: deadLetter === undefined && isHistoryName(history) ? history : undefined,
-  };
+/** The history of a dead job is that of another partition. */
+export function positionOf(job: JobRef): Pick<JobRef, "offset" | "history"> {
+  return { offset: job.offset, history: job.deadLetter === undefined ? historyOf(job) : undefined };
 }
 
 function newestFirst(a: AnyJobInfo, b: AnyJobInfo): number {

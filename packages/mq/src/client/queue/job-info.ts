@@ -2,6 +2,7 @@ import { JobHeader, priorityOf, type JobPriority } from "../../batch/job-headers
 import { FINISHED_STATES, type FinishedState, type ListedJob } from "../../command/queue.ts";
 import { JOB_STATES, type JobStatus } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
+import { isHistoryName } from "../../history.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { DeadLetter } from "../worker/dead-letter.ts";
 
@@ -77,6 +78,17 @@ export function listedInfo(job: ListedJob, message: ReceivedMessage): AnyJobInfo
   };
 }
 
+/** Starts the history of a dead job. If a program removes `deadLetter`, that history must not apply to the job's own partition. */
+const DEAD_MARK = "@";
+
+/** The history of the dead letter if the job has one, and otherwise its own. An application's record may have another `history`. */
+export function historyOf({ history, deadLetter }: JobRef): string | undefined {
+  const mark = deadLetter === undefined ? "" : DEAD_MARK;
+  const name =
+    typeof history === "string" && history.startsWith(mark) && history.slice(mark.length);
+  return isHistoryName(name) ? name : undefined;
+}
+
 /** `history` is that of the dead letter. */
 export function deadInfo(
   { message, from, id, tries, reason }: DeadLetter,
@@ -86,7 +98,7 @@ export function deadInfo(
     partition: from.partition,
     offset: from.offset,
     deadLetter: { partition: message.partition, offset: message.offset },
-    history,
+    history: DEAD_MARK + history,
     state: "dead",
     id,
     tries,

@@ -19,7 +19,7 @@ import {
 import { JOB_STATES } from "../../command/work.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
-import { historyName, historyTermOf, isHistoryName, offsetsFrom } from "../../history.ts";
+import { historyName, historyTermOf, offsetsFrom } from "../../history.ts";
 import { required } from "../../required.ts";
 import { resolveOptions } from "../check-options.ts";
 import { MessageReader } from "../consumer/read-messages.ts";
@@ -29,6 +29,7 @@ import { JOB_ID, type QueueJobs } from "../queue-jobs.ts";
 import { JobHistory, nameOf, partitionsOf, positionOf } from "./job-history.ts";
 import {
   deadInfo,
+  historyOf,
   parseNote,
   listedInfo,
   type AnyJobInfo,
@@ -456,13 +457,14 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** Whether a dead or failed job was lost with an earlier history. For other jobs, the leader checks that in each request. */
   async #isLost(job: JobRef, deadLetterTopic: string): Promise<boolean> {
-    if (!isHistoryName(job.history)) {
+    const history = historyOf(job);
+    if (history === undefined) {
       return false;
     }
     const { partition, offset } = job.deadLetter ?? job;
     const topic = job.deadLetter === undefined ? this.topic : deadLetterTopic;
     const { groupId, histories } = await this.#parts.deadLetters.historiesOf(topic, partition);
-    return offsetsFrom(job.history, groupId, histories)(offset) !== offset;
+    return offsetsFrom(history, groupId, histories)(offset) !== offset;
   }
 
   async #find(job: JobRef): Promise<AnyJobInfo | null> {
