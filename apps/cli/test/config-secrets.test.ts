@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { connect, Releases } from "@dt/kv";
 import { startCluster } from "@dt/server";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -107,4 +108,20 @@ it("masks an inherited secret after promotions, and withholds it from a script o
   await config("publish qa/web");
   await config("promote qa/web live/web");
   expect((await config("export live/web")).code).toBe(2);
+});
+
+it("withholds an inherited secret once the console or a program has marked it", async () => {
+  await config("secret origin a b");
+  await config("draft origin/web a=hunter1 b=hunter2");
+  await config("publish origin/web");
+  await config("promote origin/web copy");
+  const leaked = async () => (await config("get copy -o json")).stdout.match(/hunter\d/gu);
+  const body = JSON.stringify({ action: "edit", edits: [], secrets: ["a"] });
+  expect((await fetch(`${origin}/console/config/copy`, { method: "POST", body })).status).toBe(200);
+  await using kv = await connect(cluster.endpoints, { timeoutMs: 60_000 });
+  const releases = new Releases(kv, "copy");
+  await releases.setPolicy(await releases.state(), { schema: null });
+  expect(await leaked()).toEqual(["hunter2"]);
+  await releases.setPolicy(await releases.state(), { secrets: ["a", "b"] });
+  expect(await leaked()).toBeNull();
 });

@@ -195,7 +195,10 @@ export class ConfigRoutes {
       if (action.secrets.length > 0) {
         // This comes first, so that no other page shows the value in between.
         const state = await releases.state();
-        await releases.setPolicy(state, { secrets: [...state.policy.secrets, ...action.secrets] });
+        await releases.setPolicy(state, {
+          secrets: [...state.policy.secrets, ...action.secrets],
+          inherited: state.policy.inherited?.filter((key) => !action.secrets.includes(key)),
+        });
       }
       await releases.edit(action.edits, author);
       return;
