@@ -163,6 +163,26 @@ pool: 5
     await expect(spring("foo/default/apart")).rejects.toThrow("404");
   });
 
+  it("settles a name in an import, but not in a promotion of unchanged values", async () => {
+    write("settle", { "pay-eu.yml": "x: 1" });
+    await config("import settle --prefix from --application pay-eu");
+    await config("import settle --prefix to");
+    expect(await config("promote from/pay-eu to/pay-eu --rolling")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("nothing to publish"),
+    });
+    const { stdout } = await config("import settle --prefix to --application pay-eu --dry-run");
+    expect(stdout).toContain("to/pay-eu: nothing was published");
+  });
+
+  it("splits a directory after one of its profile files was published alone", async () => {
+    write("alone", { "application-prod.yml": "a: prod" });
+    await config("publish alone --from alone/application-prod.yml");
+    await publish("alone", { "application.yml": "a: local" });
+    expect(await spring("alone/prod")).toEqual({ a: "prod" });
+    expect(await spring("alone/default")).toEqual({ a: "local" });
+  });
+
   it("names the keys in which YAML overrides a properties file of the same name", async () => {
     const { stderr } = await publish("twins", {
       "a.properties": "port=1",

@@ -69,7 +69,11 @@ export async function readDocuments(
   const { common, profiles, notes } = documents;
   const names = profilesIn(() => read(true))?.filter((name) => !profiles.has(name));
   printNotes(context.terminal, notes);
-  if (options.profiles === undefined && names?.length && (isOpen || !sources.files.has(path))) {
+  const isImplicit = options.profiles === undefined && names !== undefined && names.length > 0;
+  if (isImplicit && !isOpen && sources.files.has(path)) {
+    // The name of a single file, such as `application-prod.yml`, is no decision to merge that profile.
+    isGuess = true;
+  } else if (isImplicit) {
     const why = isOpen && profiles.size === 0 ? `, as in the current release of ${namespace}` : "";
     const effect = `all instances get the values of ${listNames(names)}`;
     printNotes(context.terminal, [`warning: the profiles are merged${why}; ${CHOICE}; ${effect}`]);

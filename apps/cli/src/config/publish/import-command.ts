@@ -52,8 +52,15 @@ export async function importRepository(
   for (const [name, documents] of applications) {
     plans.push(...(await planDocuments(context, prefix + name, documents, options)));
   }
-  const used = plans.filter(({ values, seen }) => values?.size !== 0 || seen.base !== null);
+  const used = plans
+    .filter(({ values, seen }) => values?.size !== 0 || seen.base !== null)
+    .map((each) => ({ ...each, isForced: settlesName(each) }));
   await publishPlans(context, used, options, (namespaces) => ({ namespaces }), true);
+}
+
+/** Whether `--application` now settles a name that the current release records as ambiguous. */
+function settlesName({ files, seen }: Plan): boolean {
+  return files?.length === 0 && seen.base?.files?.some((file) => file.includes("-")) === true;
 }
 
 /** Like Spring's server, this reads no subdirectories. */

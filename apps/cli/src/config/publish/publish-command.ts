@@ -74,8 +74,10 @@ export interface Plan extends PublishProposal, Origin {
   readonly namespace: string;
   readonly seen: ReleaseState;
   readonly preview: Preview;
-  /** Empty if there is nothing to publish. */
+  /** Empty if no instance gets other values. */
   readonly changes: Preview["audiences"][number]["changes"];
+  /** Publishes a release even without `changes`. */
+  readonly isForced?: boolean;
   readonly lost: readonly LostFormat[];
   /** The release that already rolls these values out. */
   readonly rollingRelease: number | null;
@@ -192,7 +194,7 @@ export async function publishPlans(
   const only = targetOf(options);
   const isJson = options.output === "json";
   const rolling = rollingOf(options);
-  const changed = plans.filter((each) => each.changes.length > 0 || settlesName(each));
+  const changed = plans.filter((each) => each.changes.length > 0 || each.isForced === true);
   warnOfDeniedMarks(terminal, options.reveal ? [] : changed.map(({ seen }) => seen));
   for (const { namespace, preview, lost } of changed) {
     context.namespace = namespace;
@@ -220,7 +222,7 @@ export async function publishPlans(
   const published = new Map<string, number>();
   const batches = isPublishing ? inTransactions(await prepare(context, changed, options)) : [];
   // Scripts rely on this order: the last line is that of the application.
-  for (const { namespace, seen, preview, changes, rollingRelease } of plans) {
+  for (const { namespace, seen, preview, changes, isForced, rollingRelease } of plans) {
     const batch = batches.find(([first]) => first?.seen === seen);
     if (batch !== undefined) {
       context.namespace = batch.length === 1 ? namespace : null;
@@ -236,7 +238,7 @@ export async function publishPlans(
         namespace,
         `published release ${release} for ${whom(made.change.rollout !== undefined)}`,
       );
-    } else if (changes.length === 0) {
+    } else if (changes.length === 0 && isForced !== true) {
       const why =
         rollingRelease === null
           ? describeLast(seen, preview)
@@ -266,11 +268,6 @@ export async function publishPlans(
       await followRollout(context, namespace, release, options);
     }
   }
-}
-
-/** Whether `--application` now settles a name that the current release records as ambiguous. */
-function settlesName({ files, seen }: Plan): boolean {
-  return files?.length === 0 && seen.base?.files?.some((file) => file.includes("-")) === true;
 }
 
 async function prepare(
