@@ -1,6 +1,6 @@
 // Writes small files of every stored format with the build that it runs in, and what they hold:
 // node apps/cli/dist/test/released/make-data.js DIRECTORY
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -10,13 +10,15 @@ import { RaftClient } from "@dt/raft";
 import { RpcClient, RpcServer, TrafficRecorder } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
 import { startCluster } from "@dt/server";
+import { listPhotos } from "./kept-albums.ts";
 import { makeHolds } from "./kept-holds.ts";
 import { makeSeats, STATES } from "./kept-seats.ts";
+import { runDt } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
+import { makeLevel5 } from "./level-5.ts";
 import { makeServices } from "./make-services.ts";
 import { packDirectory } from "./packed-directory.ts";
 
-const DT = fileURLToPath(new URL("../../../bin/dt.mjs", import.meta.url));
 const GROUPS = fileURLToPath(new URL("./make-groups.js", import.meta.url));
 
 const [target = ""] = process.argv.slice(2);
@@ -36,6 +38,10 @@ try {
   const holds = await makeHolds(join(scratch, "holds"));
   writeFileSync(join(output, "holds.json"), `${JSON.stringify(holds)}\n`);
   writeFileSync(join(output, "holds.gz"), packDirectory(join(scratch, "holds")));
+  const photos = await listPhotos(join(scratch, "albums"));
+  writeFileSync(join(output, "albums.json"), `${JSON.stringify(photos)}\n`);
+  writeFileSync(join(output, "albums.gz"), packDirectory(join(scratch, "albums")));
+  await makeLevel5(join(scratch, "level-5"), output);
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }
@@ -71,13 +77,13 @@ async function makeNode(): Promise<void> {
   for (let version = 1; version <= 200; version++) {
     await kv.put("app/counter", String(version));
   }
-  execFileSync(process.execPath, [DT, "cluster", "snapshot", "--endpoints", cluster.endpoints]);
+  await runDt(cluster, "cluster", "snapshot");
   await kv.cas("app/db/port", { value: "5432" }, "5433");
   await kv.delete("app/flags/b");
   await careful.put("app/once", "2");
   for (const format of ["yaml", "json"]) {
-    const args = ["kv", "export", "-", "--format", format, "--endpoints", cluster.endpoints];
-    writeFileSync(join(output, `export.${format}`), execFileSync(process.execPath, [DT, ...args]));
+    const text = await runDt(cluster, "kv", "export", "-", "--format", format);
+    writeFileSync(join(output, `export.${format}`), text);
   }
   await kv.put("blob", Buffer.from([0, 255, 1, 254]));
   writeFileSync(join(output, "tree.json"), `${JSON.stringify(await readTree(kv), null, 1)}\n`);
@@ -85,7 +91,7 @@ async function makeNode(): Promise<void> {
   await node.kill("SIGKILL");
   writeFileSync(join(output, "node.gz"), packDirectory(node.dataDir));
   const file = join(output, "snapshot.file");
-  execFileSync(process.execPath, [DT, "snapshot", "save", node.dataDir, file]);
+  await runDt(cluster, "snapshot", "save", node.dataDir, file);
   await cluster.close();
 }
 

@@ -23,12 +23,14 @@ import { scratchDirectory } from "@dt/test-kit/scratch";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { membersOf } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
+import { listPhotos } from "./kept-albums.ts";
 import { type Hold, listHolds, serveHolds } from "./kept-holds.ts";
 import { book, serveSeats, STATES } from "./kept-seats.ts";
 import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
 import { readLevel3, ROUNDS } from "./level-3.ts";
 import { readLevel4 } from "./level-4.ts";
+import { readLevel5 } from "./level-5.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
 
@@ -100,7 +102,7 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   });
 });
 
-describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0"])(
+describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0", "0.5.0"])(
   "the services of %s",
   (version) => {
     const stored = (name: string): string => join(RELEASED, version, name);
@@ -146,24 +148,10 @@ describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0"])(
     }
 
     test("a node with history, leases, releases, permissions, topics and queues opens whole", async () => {
-      const cluster = await prepareNode();
-      const { dataDir } = cluster.node(1);
-      unpackDirectory(readFileSync(stored("services.gz")), dataDir);
-      await adoptCopy(dataDir);
-      const clusterId = (await readIdentity(nodeFileSystem, dataDir))?.clusterId ?? "";
-      writeFileSync(
-        join(cluster.directory, "cluster.json"),
-        JSON.stringify({
-          clusterId,
-          nodes: [{ nodeId: 1, host: "127.0.0.1", port: cluster.node(1).port }],
-        }),
-      );
-      const renamed = await prepareNode(cluster.directory);
-      await renamed.start();
-      await renamed.waitUntilServing();
-      expect(await readServices(renamed)).toMatchObject(expected);
-      await expectLevel3(renamed);
-      await expectLevel4(renamed);
+      const cluster = await startPacked(stored("services.gz"));
+      expect(await readServices(cluster)).toMatchObject(expected);
+      await expectLevel3(cluster);
+      await expectLevel4(cluster);
     });
 
     test("a backup is verified and restored", async () => {
@@ -186,29 +174,35 @@ describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0"])(
   },
 );
 
-describe.each(["0.3.0", "b04252e8", "0.4.0"])("the replicated services of %s", (version) => {
-  async function expectBookings(state: (typeof STATES)[number], directory: string): Promise<void> {
-    const json = readFileSync(join(RELEASED, version, `seats-${state}.json`), "utf8");
-    await using replica = await serveSeats(state, directory);
-    expect(await book(replica, "cleo")).toEqual([
-      ...(JSON.parse(json) as string[]),
-      expect.stringMatching(/^3 cleo /u),
-    ]);
-  }
+describe.each(["0.3.0", "b04252e8", "0.4.0", "0.5.0"])(
+  "the replicated services of %s",
+  (version) => {
+    async function expectBookings(
+      state: (typeof STATES)[number],
+      directory: string,
+    ): Promise<void> {
+      const json = readFileSync(join(RELEASED, version, `seats-${state}.json`), "utf8");
+      await using replica = await serveSeats(state, directory);
+      expect(await book(replica, "cleo")).toEqual([
+        ...(JSON.parse(json) as string[]),
+        expect.stringMatching(/^3 cleo /u),
+      ]);
+    }
 
-  test.each(STATES)("a state in %s opens and accepts writes", async (state) => {
-    await expectBookings(state, await unpacked(join(RELEASED, version, `seats-${state}.gz`)));
-  });
+    test.each(STATES)("a state in %s opens and accepts writes", async (state) => {
+      await expectBookings(state, await unpacked(join(RELEASED, version, `seats-${state}.gz`)));
+    });
 
-  test("a lost database is rebuilt with the same times and random values", async () => {
-    const directory = await unpacked(join(RELEASED, version, "seats-sqlite.gz"));
-    rmSync(join(directory, "2", "state"), { recursive: true });
-    await expectBookings("sqlite", directory);
-  });
-});
+    test("a lost database is rebuilt with the same times and random values", async () => {
+      const directory = await unpacked(join(RELEASED, version, "seats-sqlite.gz"));
+      rmSync(join(directory, "2", "state"), { recursive: true });
+      await expectBookings("sqlite", directory);
+    });
+  },
+);
 
-describe("the logged effects of 0.4.0", () => {
-  const stored = (name: string): string => join(RELEASED, "0.4.0", name);
+describe.each(["0.4.0", "0.5.0"])("the logged effects of %s", (version) => {
+  const stored = (name: string): string => join(RELEASED, version, name);
 
   test.each(["kept", "lost"])(
     "open with a %s database, and the overdue timer runs",
@@ -228,6 +222,22 @@ describe("the logged effects of 0.4.0", () => {
       expect(new Set(entries.map(({ bizType }) => bizType))).toEqual(new Set([0, 1, 3, 4]));
     },
   );
+});
+
+describe("feature level 5 of 0.5.0", () => {
+  const stored = (name: string): string => join(RELEASED, "0.5.0", name);
+  const expected = (name: string): object => JSON.parse(readFileSync(stored(name), "utf8"));
+
+  test.each(["logs", "snapshots"])("a recovered node opens from its %s", async (source) => {
+    const cluster = await startPacked(stored(`level-5-${source}.gz`));
+    expect(await readLevel5(cluster)).toMatchObject(expected("level-5.json"));
+  });
+
+  test("a lost database is rebuilt from the segments of a migration", async () => {
+    const directory = await unpacked(stored("albums.gz"));
+    rmSync(join(directory, "2", "state"), { recursive: true });
+    expect(await listPhotos(directory)).toEqual(expected("albums.json"));
+  });
 });
 
 describe("the bundles of a21dfb20", () => {
@@ -271,6 +281,26 @@ async function runJobs(queue: TopicQueue<string, string>, count: number): Promis
     }
   });
   return order;
+}
+
+/** Starts a node on a packed data directory. */
+async function startPacked(file: string): Promise<Cluster> {
+  const cluster = await prepareNode();
+  const { dataDir } = cluster.node(1);
+  unpackDirectory(readFileSync(file), dataDir);
+  await adoptCopy(dataDir);
+  const clusterId = (await readIdentity(nodeFileSystem, dataDir))?.clusterId ?? "";
+  writeFileSync(
+    join(cluster.directory, "cluster.json"),
+    JSON.stringify({
+      clusterId,
+      nodes: [{ nodeId: 1, host: "127.0.0.1", port: cluster.node(1).port }],
+    }),
+  );
+  const renamed = await prepareNode(cluster.directory);
+  await renamed.start();
+  await renamed.waitUntilServing();
+  return renamed;
 }
 
 async function prepareNode(directory = scratchDirectory()): Promise<Cluster> {
