@@ -91,7 +91,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: "it depends on the markup of a console page that was redesigned",
   })),
   {
-    releases: ["2cc2ba62", "b04252e8"],
+    releases: ["2cc2ba62", "b04252e8", "cddabb38"],
     file: "apps/cli/test/arguments.test.ts",
     tests: ["--version prints the package version"],
     kind: "internals",
