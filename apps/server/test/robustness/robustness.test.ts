@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { SEED, seededIntegers, TIMEOUT_MS } from "@dt/test-kit";
+import { SEED, seededIntegers, TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import type { ClusterAdmin } from "../../src/index.ts";
 import { startWorkloads, untilProgress } from "./all-workloads.ts";
@@ -12,10 +12,11 @@ import type { Workload } from "./workload.ts";
 const MINUTES = Number(process.env["DT_MINUTES"] ?? 0);
 /** Faults last for a random time up to this, which is longer than a job's lease. */
 const FAULT_MS = 9000;
+const STEP_MS = 4 * TIMEOUT_MS;
 
 test(
   "through faults, no port loses or reorders an acknowledged write or serves a revoked user, and the cluster recovers",
-  { timeout: MINUTES * 60_000 + 10 * TIMEOUT_MS },
+  { timeout: MINUTES * 60_000 + 15 * TIMEOUT_MS },
   async (context) => {
     const secured = await SecuredCluster.start();
     if (secured === null) {
@@ -25,43 +26,51 @@ test(
     const { admin, workloads, visitors } = await startWorkloads(secured);
     const archive = await ArchiveLoad.start(secured);
     workloads["archived messages"] = archive;
-    const rounds: string[] = [];
+    const steps: string[] = [];
     onTestFinished(({ task }) => {
       if (task.result?.state === "fail") {
-        process.stderr.write(`seed ${SEED}:\n${rounds.join("\n")}\n${secured.lastWarnings()}\n`);
+        process.stderr.write(`seed ${SEED}:\n${steps.join("\n")}\n${secured.lastWarnings()}\n`);
       }
     });
+    /** Limits the time of a step, so that the failure names the one that hangs. */
+    const step = async <T>(name: string, run: () => T | Promise<T>): Promise<T> => {
+      steps.push(`${new Date().toISOString()} ${name}`);
+      return (await until(name, async () => ({ result: await run() }), STEP_MS)).result;
+    };
 
     const below = seededIntegers();
     const endMs = performance.now() + MINUTES * 60_000;
+    let rounds = 0;
     do {
       const faults = Object.entries(FAULTS);
       while (faults.length > 0) {
         const [name, start] = faults.splice(below(faults.length), 1)[0]!;
         const node = cluster.node(1 + below(cluster.nodes.length));
-        rounds.push(`${new Date().toISOString()} ${name} at node ${node.nodeId}`);
+        const fault = `${name} at node ${node.nodeId}`;
+        rounds++;
         // Only the first two nodes get flipped bits, so that one copy stays intact.
-        await archive.corrupt(cluster.node(1 + (rounds.length % 2)));
-        const end = await start(node, secured);
-        await visitors.rotate(rounds.length);
+        await archive.corrupt(cluster.node(1 + (rounds % 2)));
+        const end = await step(`start of ${fault}`, () => start(node, secured));
+        await visitors.rotate(rounds);
         await pause(below(FAULT_MS));
-        await end();
-        await untilRecovered(admin, workloads);
+        await step(`end of ${fault}`, end);
+        await step(`recovery from ${fault}`, () => untilRecovered(admin, workloads));
       }
     } while (performance.now() < endMs);
 
     // The clients know only the first three addresses, so one node is replaced, once.
-    rounds.push(`${new Date().toISOString()} replacement of node 3`);
     await archive.corrupt(cluster.node(1));
-    const { nodeId, host, port } = await cluster.startJoining();
-    await admin.replaceNode(3, { nodeId, host, port });
+    const { nodeId, host, port } = await step("start of node 4", () => cluster.startJoining());
+    await step("replacement of node 3", () => admin.replaceNode(3, { nodeId, host, port }));
     await cluster.node(3).kill("SIGKILL");
-    await untilRecovered(admin, workloads);
+    await step("recovery from the replacement", () => untilRecovered(admin, workloads));
 
-    await Promise.all(Object.values(workloads).map((workload) => workload.check()));
-    await readEveryReplica(secured);
+    await Promise.all(
+      Object.entries(workloads).map(([name, each]) => step(`check of ${name}`, () => each.check())),
+    );
+    await step("read of every replica", () => readEveryReplica(secured));
     const counts = Object.entries(workloads).map(([name, each]) => `${name} ${each.acknowledged}`);
-    await context.annotate(`${rounds.length} faults; acknowledged: ${counts.join(", ")}`);
+    await context.annotate(`${rounds + 1} faults; acknowledged: ${counts.join(", ")}`);
   },
 );
 

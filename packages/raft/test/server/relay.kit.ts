@@ -35,9 +35,11 @@ export class Relay {
     return relay;
   }
 
-  /** Resets the existing connections. */
+  /** Resets the existing connections. Node can never exit after a reset of one that is shutting down. */
   reset(): void {
-    this.#sockets.forEach((socket) => socket.destroyed || socket.resetAndDestroy());
+    this.#sockets.forEach((socket) =>
+      socket.writable ? socket.resetAndDestroy() : socket.destroy(),
+    );
     this.#sockets.clear();
   }
 
