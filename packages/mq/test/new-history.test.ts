@@ -17,7 +17,13 @@ import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { addBroker, offlineQueue } from "../src/broker/index.ts";
-import { connect, type Consumer, type GroupConsumer, type JobRef } from "../src/index.ts";
+import {
+  connect,
+  MqCommand,
+  type Consumer,
+  type GroupConsumer,
+  type JobRef,
+} from "../src/index.ts";
 import { PartitionState } from "../src/partition/partition-state.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
@@ -318,6 +324,29 @@ test("the handle of a lost dead job does not reach another dead letter", async (
   expect(added.deadLetter).toEqual(lost.deadLetter);
   expect([await queue.retry(lost), await queue.remove(lost)]).toEqual([false, false]);
   expect(await queue.retry(added)).toBe(true);
+});
+
+test("dead jobs are listed and retried if authorize permits only the commands of 0.4.0", async () => {
+  const { mq, save, restore } = await start();
+  await mq.createTopic("dead");
+  await save();
+  await restore({
+    serverOptions: { authorize: (_, command) => command !== MqCommand.histories },
+    clientOptions: {},
+    isMember: undefined,
+    hasAllPermissions: () => true,
+    isAdmin: () => true,
+    namesAdmins: false,
+  });
+  const queue = mq.topic<string>("t").queue("q", { deadLetterTopic: "dead" });
+  await queue.send("job");
+  const worker = queue.worker({ ...QUIET, maxTries: 1 });
+  await worker.run(() => {
+    void worker.close();
+    throw new Error("failed");
+  });
+  const { jobs } = await queue.list("dead");
+  expect(await queue.retry(jobs[0] as JobRef)).toBe(true);
 });
 
 test("the producer and the handles of a lost topic do not reach a new one", async () => {

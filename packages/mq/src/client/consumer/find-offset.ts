@@ -5,7 +5,9 @@ import { decodeOffset } from "../../command/offset.ts";
 import { decodeJson } from "../../group/group-request.ts";
 import type { Histories } from "../../history.ts";
 import type { MqChannel } from "../channel.ts";
+import { isOutage } from "../outage.ts";
 import { JOB_CALL, unlessLevel } from "../queue/queue-calls.ts";
+import { isDenied } from "../to-mq-error.ts";
 import { toMqError } from "../to-mq-error.ts";
 
 /** Asks a partition for the offset of `to`, unless that is an offset already. */
@@ -26,4 +28,11 @@ export async function findHistories(channel: MqChannel, groupId: number): Promis
   const decode = decodeJson<Histories>;
   const found = channel.call(MqCommand.histories, groupId, encodeNothing, null, decode, JOB_CALL);
   return (await found.catch(unlessLevel)) ?? [];
+}
+
+/** Like `findHistories`, for calls that 0.4.0 made without it. An `authorize` of that time may not permit the command. */
+export function findPermittedHistories(channel: MqChannel, groupId: number): Promise<Histories> {
+  return findHistories(channel, groupId).catch((error: unknown) =>
+    isDenied(error) && !isOutage(error) ? [] : Promise.reject(error),
+  );
 }
