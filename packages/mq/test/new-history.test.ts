@@ -326,10 +326,14 @@ test("the handle of a lost dead job does not reach another dead letter", async (
   expect(await queue.retry(added)).toBe(true);
 });
 
-test("dead jobs are listed and retried if authorize permits only the commands of 0.4.0", async () => {
+test("consumers and dead jobs work if authorize permits only the commands of 0.4.0", async () => {
   const { mq, save, restore } = await start();
   await mq.createTopic("dead");
-  await save();
+  await mq.createTopic("log");
+  await mq.topic("log").send(1);
+  const seen = follow(mq.consumer("log", { ...QUIET, from: "earliest" }));
+  await until(() => seen.texts.length > 0);
+  await save(["log"]);
   await restore({
     serverOptions: { authorize: (_, command) => command !== MqCommand.histories },
     clientOptions: {},
@@ -347,6 +351,9 @@ test("dead jobs are listed and retried if authorize permits only the commands of
   });
   const { jobs } = await queue.list("dead");
   expect(await queue.retry(jobs[0] as JobRef)).toBe(true);
+  await using producer = mq.producer();
+  await producer.send("log", "2");
+  await expect.poll(() => seen).toEqual({ texts: ["1", "2"], errors: [] });
 });
 
 test("the producer and the handles of a lost topic do not reach a new one", async () => {

@@ -175,7 +175,7 @@ export class DeadLetters {
     return Promise.all(
       spans.map(async (span) => {
         const marked = await calls.call(span.groupId, "countRetried", {}).catch(unlessLevel);
-        const histories = await findPermittedHistories(this.#channel, span.groupId);
+        const histories = (await findPermittedHistories(this.#channel, span.groupId)) ?? [];
         return { ...span, marked, history: historyName(span.groupId, historyTermOf(histories)) };
       }),
     );
@@ -190,7 +190,7 @@ export class DeadLetters {
     if (groupId === undefined) {
       throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
     }
-    return { groupId, histories: await findPermittedHistories(this.#channel, groupId) };
+    return { groupId, histories: (await findPermittedHistories(this.#channel, groupId)) ?? [] };
   }
 
   /** Returns the offsets that were neither retried nor removed. */

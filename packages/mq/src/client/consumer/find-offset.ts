@@ -7,8 +7,7 @@ import type { Histories } from "../../history.ts";
 import type { MqChannel } from "../channel.ts";
 import { isOutage } from "../outage.ts";
 import { JOB_CALL, unlessLevel } from "../queue/queue-calls.ts";
-import { isDenied } from "../to-mq-error.ts";
-import { toMqError } from "../to-mq-error.ts";
+import { isDenied, toMqError } from "../to-mq-error.ts";
 
 /** Asks a partition for the offset of `to`, unless that is an offset already. */
 export function findOffset(
@@ -30,9 +29,12 @@ export async function findHistories(channel: MqChannel, groupId: number): Promis
   return (await found.catch(unlessLevel)) ?? [];
 }
 
-/** Like `findHistories`, for calls that 0.4.0 made without it. An `authorize` of that time may not permit the command. */
-export function findPermittedHistories(channel: MqChannel, groupId: number): Promise<Histories> {
+/** Like `findHistories`, for calls that 0.4.0 made without it. Returns null if `authorize` does not permit the command. */
+export function findPermittedHistories(
+  channel: MqChannel,
+  groupId: number,
+): Promise<Histories | null> {
   return findHistories(channel, groupId).catch((error: unknown) =>
-    isDenied(error) && !isOutage(error) ? [] : Promise.reject(error),
+    isDenied(error) && !isOutage(error) ? null : Promise.reject(error),
   );
 }

@@ -349,7 +349,7 @@ export class GroupMember {
       this.#wasEvicted && target === "latest"
         ? await findPermittedHistories(this.#channel, groupId)
         : [];
-    const history = histories.find(({ timestampMs }) => timestampMs >= this.#createdMs);
+    const history = histories?.find(({ timestampMs }) => timestampMs >= this.#createdMs);
     return findOffset(this.#channel, groupId, history ?? target);
   }
 

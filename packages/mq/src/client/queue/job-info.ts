@@ -19,7 +19,8 @@ export interface JobRef extends Delivery {
   /** For a dead job, the position of its copy in the dead-letter topic. */
   readonly deadLetter?: Delivery | undefined;
   /**
-   * An opaque text that tells the job from one with the same position after a restore or a recovery. Store it with the position.
+   * An opaque text that tells the job from one with the same position after a restore or a recovery. Store it with the position,
+   * which for a dead job includes `deadLetter`.
    * Default: the position names the job that has it now.
    */
   readonly history?: string | undefined;
