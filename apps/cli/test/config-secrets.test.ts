@@ -122,6 +122,7 @@ it("withholds an inherited secret once the console or a program has marked it", 
   const releases = new Releases(kv, "copy");
   await releases.setPolicy(await releases.state(), { schema: null });
   expect(await leaked()).toEqual(["hunter2"]);
-  await releases.setPolicy(await releases.state(), { secrets: ["a", "b"] });
+  const seen = await releases.state();
+  await releases.setPolicy(seen, { ...seen.policy, secrets: ["a", "b"] });
   expect(await leaked()).toBeNull();
 });

@@ -150,9 +150,13 @@ export class Releases {
   /**
    * Replaces the given fields of the policy. Rejects with DT_KV_RELEASE_INVALID if a new schema is invalid, or if an
    * assigned release violates it. New secret keys are also marked in the namespaces directly below this one.
-   * All given `secrets` are withheld from scripts, unless `change.inherited` lists them.
+   * All given `secrets` are withheld from scripts, unless `inherited` lists them. `change.inherited` is ignored.
    */
-  async setPolicy(seen: ReleaseState, change: Partial<Policy>): Promise<void> {
+  async setPolicy(
+    seen: ReleaseState,
+    change: Partial<Policy>,
+    inherited?: readonly string[],
+  ): Promise<void> {
     const { secrets = seen.policy.secrets, schema = seen.policy.schema } = change;
     if (!Array.isArray(secrets) || !(schema === null || isRecord(schema))) {
       throw malformed("secrets must be an array of keys, and schema must be an object or null");
@@ -163,9 +167,7 @@ export class Releases {
       const assigned = seen.current ?? UNASSIGNED;
       rejectViolations(await this.#violations(schema, UNASSIGNED, assigned, this.#reader(seen)));
     }
-    const own = ownSecrets(
-      change.secrets === undefined ? { ...seen.policy, ...change, secrets } : change,
-    );
+    const own = ownSecrets(change.secrets === undefined ? seen.policy : { secrets, inherited });
     await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, own, schema)]);
     if (own.some((key) => !ownSecrets(seen.policy).includes(key))) {
       await markInProfiles(this.#kv, this.#keys, own.map(checkedKey));

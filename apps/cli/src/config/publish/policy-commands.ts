@@ -36,9 +36,9 @@ export async function changeSecrets(
     secrets = options.remove
       ? secrets.filter((key) => !keys.includes(key))
       : [...new Set([...secrets, ...keys])].toSorted();
-    const change = { secrets, inherited: seen.policy.inherited?.filter((k) => !keys.includes(k)) };
+    const stillInherited = seen.policy.inherited?.filter((key) => !keys.includes(key));
     await changeReleases(context, namespace, options, (releases) =>
-      releases.setPolicy(seen, change),
+      releases.setPolicy(seen, { secrets }, stillInherited),
     );
   }
   const inherited = options.remove

@@ -195,10 +195,9 @@ export class ConfigRoutes {
       if (action.secrets.length > 0) {
         // This comes first, so that no other page shows the value in between.
         const state = await releases.state();
-        await releases.setPolicy(state, {
-          secrets: [...state.policy.secrets, ...action.secrets],
-          inherited: state.policy.inherited?.filter((key) => !action.secrets.includes(key)),
-        });
+        const secrets = [...state.policy.secrets, ...action.secrets];
+        const inherited = state.policy.inherited?.filter((key) => !action.secrets.includes(key));
+        await releases.setPolicy(state, { secrets }, inherited);
       }
       await releases.edit(action.edits, author);
       return;
