@@ -28,6 +28,20 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "corrected",
     reason: "three processes with one id counted as a crash loop, although all had live leases",
   },
+  {
+    releases: ["cddabb38"],
+    file: "apps/server/test/reference.test.ts",
+    tests: ["lists every key of the configuration", "states the defaults of the packages"],
+    kind: "internals",
+    reason: "it allows no further setting or feature level",
+  },
+  {
+    releases: ["cddabb38"],
+    file: "packages/rpc/test/installed.test.ts",
+    tests: ["the packed package runs"],
+    kind: "internals",
+    reason: "it packs the release's directory, which has only links to the current build",
+  },
   ...["golden", "sqlite"].map((name) => ({
     releases: ["b04252e8"],
     file: `packages/service/test/${name}.test.ts`,
