@@ -204,7 +204,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
       "after",
       notes(
         "A file NAME-PROFILE belongs to the application NAME if NAME has a file of its own, or if another file or document has that " +
-          "profile. Otherwise the whole name is an application. A warning lists the ambiguous names. Unchanged files create no release. The command prints the changed values, " +
+          "profile. Otherwise the whole name is an application. A warning lists the ambiguous names. Unchanged files create no release, unless --application settles such a name. The command prints the changed values, " +
           "so mark secrets with dt config secret before the first import or dry run.",
         "A namespace whose files were removed keeps its release until you run `dt config delete`. A warning names " +
           "a removed profile, but not a removed application. A namespace whose files have no settings left gets an " +
