@@ -83,7 +83,7 @@ function consumerRow(
     right() {},
     counter,
     async run(fn, start) {
-      const { server, client } = await start({});
+      const { server, client, call } = await start({});
       let calls = 0;
       server.commands.on(OWN, (request) => {
         const heard: Fn = (...input) => {
@@ -124,7 +124,10 @@ function consumerRow(
         if (hook === "onAbort") {
           setImmediate(giveUp);
         }
-        void until("the event", () => calls > 0).then(() => setTimeout(giveUp, 20));
+        // The effect of the event arrives before the response to a later call.
+        void until("the event", () => calls > 0)
+          .then(call)
+          .then(giveUp);
       });
     },
   };
