@@ -13,6 +13,7 @@ import {
   type ClusterSecurity,
 } from "@dt/cluster";
 import { freePorts } from "@dt/raft/testing";
+import { ServiceError, Status, type AsyncAuthorize } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -326,6 +327,38 @@ test("the handle of a lost dead job does not reach another dead letter", async (
   expect(await queue.retry(added)).toBe(true);
 });
 
+function securedBy(authorize: AsyncAuthorize): ClusterSecurity {
+  return {
+    serverOptions: { authorize },
+    clientOptions: {},
+    isMember: undefined,
+    hasAllPermissions: () => true,
+    isAdmin: () => true,
+    namesAdmins: false,
+  };
+}
+
+test("a consumer skips nothing if its permission is revoked as it meets a new history", async () => {
+  const { mq, save, restore, send } = await start();
+  await save();
+  await send("lost", 2);
+  const consumer = mq.consumer("t", { ...QUIET, from: "earliest" });
+  const seen = follow(consumer);
+  await until(() => seen.texts.length === 2);
+  await restore(
+    securedBy((_, command) => {
+      if (command === MqCommand.histories && seen.errors.length === 0) {
+        throw new ServiceError(Status.denied, "DT_SERVER_RIGHTS_DENIED", "revoked");
+      }
+      return true;
+    }),
+  );
+  const added = await send("new", 3);
+  await expect.poll(() => seen.errors).toEqual(["DT_RPC_REMOTE"]);
+  const later = follow(consumer);
+  await expect.poll(() => later.texts).toEqual(added);
+});
+
 test("consumers and dead jobs work if authorize permits only the commands of 0.4.0", async () => {
   const { mq, save, restore } = await start();
   await mq.createTopic("dead");
@@ -334,14 +367,7 @@ test("consumers and dead jobs work if authorize permits only the commands of 0.4
   const seen = follow(mq.consumer("log", { ...QUIET, from: "earliest" }));
   await until(() => seen.texts.length > 0);
   await save(["log"]);
-  await restore({
-    serverOptions: { authorize: (_, command) => command !== MqCommand.histories },
-    clientOptions: {},
-    isMember: undefined,
-    hasAllPermissions: () => true,
-    isAdmin: () => true,
-    namesAdmins: false,
-  });
+  await restore(securedBy((_, command) => command !== MqCommand.histories));
   const queue = mq.topic<string>("t").queue("q", { deadLetterTopic: "dead" });
   await queue.send("job");
   const worker = queue.worker({ ...QUIET, maxTries: 1 });

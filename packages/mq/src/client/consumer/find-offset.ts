@@ -1,4 +1,5 @@
 import { encodeNothing } from "@dt/codec/internal";
+import type { RpcError } from "@dt/rpc";
 import { encodeFind, type SeekTarget } from "../../command/find.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { decodeOffset } from "../../command/offset.ts";
@@ -34,7 +35,9 @@ export function findPermittedHistories(
   channel: MqChannel,
   groupId: number,
 ): Promise<Histories | null> {
-  return findHistories(channel, groupId).catch((error: unknown) =>
-    isDenied(error) && !isOutage(error) ? null : Promise.reject(error),
-  );
+  return findHistories(channel, groupId).catch((error: unknown) => {
+    // The permission for the topic may return, and the caller then needs the histories.
+    const isRevoked = (error as RpcError).remoteCode === "DT_SERVER_RIGHTS_DENIED";
+    return isDenied(error) && !isOutage(error) && !isRevoked ? null : Promise.reject(error);
+  });
 }
