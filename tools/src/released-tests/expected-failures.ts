@@ -338,7 +338,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     releases: ["a21dfb20", "2cc2ba62", "b04252e8", "cddabb38"],
     file: "packages/mq/test/worker.test.ts",
-    tests: ["even if its worker dies", "also when its worker dies"],
+    tests: ["its worker dies"],
     kind: "internals",
     reason: "it takes the renewal that precedes a dead letter for the acknowledgement",
   },
