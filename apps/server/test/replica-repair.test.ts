@@ -418,3 +418,20 @@ test("corruption of deleted messages costs nothing at startup, or in a check, a 
   await expect.poll(() => seen.offsets).toEqual(offsets(12));
   expect(problem(1)).toBe("");
 });
+
+test("a drained node rebuilds an incomplete replica before it transfers leadership to it", async () => {
+  const { admin, down, dropHead, group, problem, untilComplete, up } = await start(3);
+  for (const id of [2, 3]) {
+    await down(id);
+    await dropHead(id);
+  }
+  await up(2);
+  await until(() => problem(2) !== "" && group(1)?.isLeader);
+  const draining = admin().drain(1);
+  // No replica is rebuilt while node 3 is down.
+  await admin().until(({ nodes }) => nodes[0]!.isDrained);
+  await up(3);
+  await Promise.all([2, 3].map((id) => untilComplete(id)));
+  await draining;
+  await expect.poll(() => group(1)!.isLeader).toBe(false);
+});

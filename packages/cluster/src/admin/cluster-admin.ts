@@ -316,6 +316,7 @@ export class ClusterAdmin {
   /**
    * Drains a node: it transfers the leadership of its groups to other nodes until it restarts. With `ends`, the node
    * may lead again. Resolves when the node leads no group that has another voter, or after `timeoutMs`.
+   * The only complete replica of a partition keeps leading until another one is rebuilt.
    */
   async drain(nodeId: number, ends: boolean = false): Promise<ClusterStatus> {
     const { nodes } = await this.look();

@@ -42,21 +42,24 @@ export class Drain {
 
   /**
    * Picks an up-to-date voter of the highest priority round-robin, so that no single node inherits all the load. Returns 0
-   * to let the group choose, and null if only drained nodes could take over.
+   * to let the group choose, and null if only drained nodes and incomplete replicas could take over.
    */
-  #successor(group: RaftGroup<never>): number | null {
+  async #successor(group: RaftGroup<never>): Promise<number | null> {
     const { groupId } = group;
     const { lastIndex } = group.status();
     const priorityOf = ({ nodeId }: { nodeId: number }): number => this.#priority(nodeId, groupId);
     const others = group.successors();
-    const eligible = others.filter((each) => priorityOf(each) > -Infinity);
+    const isIncomplete = await Promise.all(others.map(({ nodeId }) => group.mustRebuild(nodeId)));
+    const eligible = others.filter(
+      (each, at) => isIncomplete[at] === false && priorityOf(each) > -Infinity,
+    );
     const current = eligible.filter(({ matchIndex }) => matchIndex === lastIndex);
     const highest = Math.max(...current.map(priorityOf));
     const ready = current.filter((each) => priorityOf(each) === highest);
     const turn = this.#turns.get(groupId) ?? this.#turns.size;
     this.#turns.set(groupId, turn + 1);
     if (ready.length === 0 && eligible.length < others.length) {
-      // The group would choose the nearest node, which is drained too.
+      // The group would choose the nearest node, which may be drained or incomplete.
       return eligible.toSorted((a, b) => b.matchIndex - a.matchIndex)[0]?.nodeId ?? null;
     }
     return ready[turn % Math.max(1, ready.length)]?.nodeId ?? 0;
@@ -65,8 +68,8 @@ export class Drain {
   async #leave(group: RaftGroup<never>): Promise<void> {
     this.#leaving.add(group.groupId);
     try {
-      const to = this.#successor(group);
-      if (to !== null) {
+      const to = await this.#successor(group);
+      if (to !== null && this.isOn) {
         await group.transferLeadership(to);
       }
     } catch {

@@ -410,18 +410,23 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /** Asks the state machine whether this member should lead instead. Never rejects. @internal */
   async acceptsSuccessor(id: NodeId): Promise<boolean> {
-    if (
-      this.stateMachine.acceptsSuccessor === undefined &&
-      this.stateMachine.firstRetainedIndex === undefined
-    ) {
-      return true;
+    if (this.stateMachine.acceptsSuccessor !== undefined) {
+      const reply = await this.#parts.inspector.ask(id, {});
+      if (reply === null || !this.stateMachine.acceptsSuccessor(reply.capabilities)) {
+        return false;
+      }
     }
-    const reply = await this.#parts.inspector.ask(id, {});
-    if (reply === null) {
-      return this.stateMachine.acceptsSuccessor === undefined;
-    }
-    const isWorse = reply.lack === Lack.entries && this.#parts.integrity.lack() !== Lack.entries;
-    return !isWorse && this.stateMachine.acceptsSuccessor?.(reply.capabilities) !== false;
+    return !(await this.mustRebuild(id));
+  }
+
+  /** Whether a member lacks retained entries that this replica has, so that it would yield leadership again. Never rejects. @internal */
+  async mustRebuild(id: NodeId): Promise<boolean> {
+    const { inspector, integrity } = this.#parts;
+    return (
+      this.stateMachine.firstRetainedIndex !== undefined &&
+      (await inspector.ask(id, {}))?.lack === Lack.entries &&
+      integrity.lack() !== Lack.entries
+    );
   }
 
   /** Completes the pending requests and takes a snapshot, if the state machine asks for that. Never rejects. @internal */
