@@ -340,6 +340,24 @@ test("revisions stay as older versions compute them until the feature level rise
   await expect.poll(() => tree.put("key", "3")).toBeGreaterThan(1e9);
 });
 
+test("a sole survivor below level 5 ignores the lost nodes, and records no start that an older leader would drop", async () => {
+  const site = await Site.start(3, { group: { ...QUICK, maxLevel: 4 } });
+  await site.tree().put("key", "old");
+  await site.replicated(1);
+  await site.stop();
+  await site.recover([3]);
+  await site.start(3);
+  expect(site.group(3, 1)?.configuration.history).toMatchObject({ startMs: 0 });
+  const tree = site.tree(1, site.client(site.some([3])));
+  const modRevision = await tree.put("key", "new");
+  await site.stop();
+  await site.start(1, 2);
+  await site.tree().put("lost", "1");
+  await site.start(3);
+  await expect.poll(() => [1, 2].map((id) => site.group(id, 1)?.isLeader)).not.toContain(true);
+  expect([await tree.get("lost"), await tree.get("key")]).toMatchObject([null, { modRevision }]);
+});
+
 test("a client follows restores of a recovered cluster, whose revisions stay near the clock", async () => {
   const site = await Site.start(1);
   const tree = site.tree();

@@ -592,10 +592,10 @@ function idAfter(listed: readonly ListedGroup[]): number {
  */
 function idAfterLost(
   listed: readonly ListedGroup[],
-  history: { readonly startMs: number } | undefined,
+  history: { readonly term: number; readonly startMs: number } | undefined,
 ): number {
   if (history !== undefined) {
-    return historyTerm(0, history.startMs);
+    return history.startMs > 0 ? historyTerm(0, history.startMs) : history.term;
   }
   // Below `NEW_HISTORY_LEVEL`, only the entries record the history.
   return listed.reduce(

@@ -41,7 +41,7 @@ export interface ConfigPayload {
   readonly witnesses?: readonly number[];
   /**
    * The history that began when the members were last forced or restored. Nodes that it left out are in terms below `term`.
-   * `startMs` is the time, and orders histories.
+   * `startMs` is the time, and orders histories. It is 0 for a history that began below feature level 5.
    */
   readonly history?: { readonly term: number; readonly startMs: number } | undefined;
 }

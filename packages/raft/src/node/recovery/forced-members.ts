@@ -84,9 +84,11 @@ export function planForcedMembers(state: LogState, wanted: ForcedMembers): Force
   const { wallMs, commands = [], command, newHistory } = wanted;
   const { term: lastTerm } = state.hardState;
   const term = newHistory ? historyTerm(lastTerm, wallMs) : lastTerm + FORCED_TERMS;
-  const startMs = Math.max(Math.floor(wallMs), (before.history?.startMs ?? 0) + 1);
-  // An older version would drop the field, and the members would then disagree about their history.
-  const isRecorded = newHistory && (newHistory.level >= NEW_HISTORY_LEVEL || voters.length === 1);
+  // A leader of an older version drops the field, even if it joins later. Handshakes compare the start, so it must not change then.
+  const isKept = newHistory !== undefined && newHistory.level >= NEW_HISTORY_LEVEL;
+  const lastStartMs = before.history?.startMs ?? 0;
+  const startMs = isKept ? Math.max(Math.floor(wallMs), lastStartMs + 1) : lastStartMs;
+  const isRecorded = newHistory && (isKept || voters.length === 1);
   const index = state.lastIndex + commands.length + 1;
   const payload = encodeConfigPayload({
     members: wanted.voters,
