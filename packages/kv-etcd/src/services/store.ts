@@ -67,7 +67,9 @@ export class EtcdStore {
 
 /** Whether the client was closed, because the node replaced it after a credential change or is stopping. */
 export function isReplaced(error: unknown): boolean {
-  return (error as { code?: unknown }).code === "DT_RAFT_CLIENT_CLOSED";
+  const { code, cause } = error as { code?: unknown; cause?: { code?: unknown } };
+  // A call in flight fails with the error of its connection.
+  return code === "DT_RAFT_CLIENT_CLOSED" || [code, cause?.code].includes("DT_RPC_CLOSED");
 }
 
 /**
