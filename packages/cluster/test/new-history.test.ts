@@ -3,9 +3,11 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "@dt/codec/internal";
 import { openSettings, Releases, type KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
 import { adoptCopy } from "@dt/raft-log-file";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, test } from "vitest";
+import { askNodes } from "../src/admin/node-reports.ts";
 import { restoreBackup, saveBackup } from "../src/index.ts";
 import { dropCorruptEntries } from "../src/internal.ts";
 import { Site } from "./disaster.kit.ts";
@@ -431,4 +433,17 @@ test("a recovery that keeps every node changes all addresses, and new nodes join
   await moved.admin().addNode(members[3]!);
   await moved.replicated(1);
   expect([...moved.failures]).toEqual([]);
+});
+
+test("a node that has returned counts as reachable although the client has backed off", async () => {
+  const site = await Site.start(1);
+  await site.stop();
+  await using raft = new RaftClient({ endpoints: site.members, rpc: { reconnectMaxMs: HOUR_MS } });
+  const ask = async () => (await askNodes(raft, site.members, 5000))[0]?.reason;
+  // The backoff exceeds the timeout after nine failures.
+  for (let failures = 0; failures < 9; failures++) {
+    expect(await ask()).toBe("DT_RPC_CONNECT");
+  }
+  await site.start(1);
+  expect(await ask()).toBe("");
 });

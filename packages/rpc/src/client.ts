@@ -91,6 +91,7 @@ export class RpcClient extends Caller {
   #secureContext: SecureContext | null;
   #dial: Dial | FallbackDial | null = null;
   #wasReached = false;
+  #retryAtMs = 0;
   #retryTimer: NodeJS.Timeout | null = null;
   readonly #waiters: ConnectWaiters;
   /** The performance.now() time at which the current connection was established. */
@@ -215,6 +216,16 @@ export class RpcClient extends Caller {
     const client = new RpcClient({ ...options, lookup }, { ...deps, counters });
     client.#secureContext = this.#secureContext;
     return Object.assign(client, { commands, groups });
+  }
+
+  /** Shortens the current backoff, but not below `reconnectMinMs`, and not after a permanent failure. @internal */
+  retryWithin(maxMs: number): void {
+    const delayMs = Math.max(maxMs, this.#options.reconnectMinMs);
+    const isLater = this.#retryAtMs > performance.now() + delayMs;
+    if (this.#retryTimer !== null && this.#permanentError === null && isLater) {
+      clearTimeout(this.#retryTimer);
+      this.#retry(delayMs);
+    }
   }
 
   /** Closes the connections gracefully. The client then reconnects, unless it is closed. @internal */
@@ -363,12 +374,13 @@ export class RpcClient extends Caller {
     this.#failureListeners.emit(error);
   }
 
-  #retry(): void {
+  #retry(delayMs: number = this.#backoff.next()): void {
     if (!this.#isClosed) {
+      this.#retryAtMs = performance.now() + delayMs;
       this.#retryTimer = setTimeout(() => {
         this.#retryTimer = null;
         this.#attempt();
-      }, this.#backoff.next());
+      }, delayMs);
     }
   }
 }
