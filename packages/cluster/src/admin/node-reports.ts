@@ -6,6 +6,9 @@ import { errorCode } from "../error-code.ts";
 import { GroupsDefinition, type NodeReport } from "../gen/groups.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 
+/** A longer reconnect backoff could outlast the timeout, and a running node would count as unreachable. */
+const MAX_BACKOFF_MS = 500;
+
 /** A report from this group id on lists no groups. */
 export const NO_GROUP: number = 0xffff_ffff;
 
@@ -35,7 +38,7 @@ export async function connectWithin(
 ): Promise<Channel> {
   const signal = AbortSignal.timeout(timeoutMs);
   try {
-    return await raft.connectTo(address, signal);
+    return await raft.connectTo(address, signal, MAX_BACKOFF_MS);
   } catch (cause) {
     throw signal.aborted
       ? new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false }, { cause })

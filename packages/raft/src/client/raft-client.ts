@@ -41,8 +41,6 @@ import { NewestHistory } from "./discovery/newest-history.ts";
 const ALL_GROUPS: ReadonlySet<number> = new Set();
 const REFRESH_MS = 5000;
 const LOCATE_MS = 1000;
-/** The longest backoff that `connectTo` waits for. Otherwise a caller with a short timeout would consider a running node unreachable. */
-const CONNECT_DELAY_MS = 500;
 const LOCAL_STATUS_MS = 2000;
 const MAX_WAITING_CALLS = 500_000;
 /** The frame size that the response to a batch of calls may need. */
@@ -322,10 +320,17 @@ export class RaftClient {
     return this.#links.hold(endpoint).client;
   }
 
+  /** Also shortens the current reconnect backoff. @internal */
+  connectTo(endpoint: Endpoint, signal: AbortSignal, maxBackoffMs: number): Promise<Channel>;
   /** Like `channelTo`, but connects first. Rejects if a connection attempt fails or `signal` is aborted. */
-  async connectTo(endpoint: Endpoint, signal?: AbortSignal): Promise<Channel> {
+  connectTo(endpoint: Endpoint, signal?: AbortSignal): Promise<Channel>;
+  async connectTo(
+    endpoint: Endpoint,
+    signal?: AbortSignal,
+    maxBackoffMs: number = Infinity,
+  ): Promise<Channel> {
     const { client } = this.#links.hold(endpoint);
-    client.retryWithin(CONNECT_DELAY_MS);
+    client.retryWithin(maxBackoffMs);
     await client.connect(signal === undefined ? {} : { signal });
     return client;
   }
