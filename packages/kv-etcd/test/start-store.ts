@@ -1,5 +1,5 @@
 import { addKvCommands, KvClient, KvStateMachine } from "@dt/kv";
-import { KNOWN_LEVEL, MemoryLog, RaftAdmin, RaftClient, RaftServer } from "@dt/raft";
+import { KNOWN_LEVEL, MemoryLog, RaftAdmin, RaftClient, RaftServer, type Member } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished } from "vitest";
@@ -37,6 +37,7 @@ const NO_LOGINS: EtcdAccess = {
 export async function startStore(
   nodeCount: number = 1,
   isElecting = () => false,
+  clientOf = (shared: KvClient, _members: Member[]) => shared,
 ): Promise<string[]> {
   const ports = await freePorts(2 * nodeCount);
   const members = ports.splice(nodeCount).map((port, at) => ({ nodeId: at + 1, host: HOST, port }));
@@ -72,8 +73,8 @@ export async function startStore(
       clusterId: "test",
       nodeId,
       // A watch that loses its client asks for the next one, until the host rejects.
-      store: () =>
-        isStopped ? Promise.reject(new Error("the node has stopped")) : Promise.resolve(store),
+      store: async () =>
+        isStopped ? Promise.reject(new Error("the node has stopped")) : clientOf(store, members),
       status: async () => {
         const { leaderId, term, appliedIndex } = group.status();
         return { leaderId: isElecting() ? 0 : leaderId, term, index: appliedIndex };

@@ -2,7 +2,7 @@ import type { KvClient, KvEntry } from "@dt/kv";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { endOf, type EtcdOrigin } from "./auth.ts";
-import { isReplaced, toBytes, toKeyValue, toText, type EtcdStore } from "./store.ts";
+import { toBytes, toKeyValue, toText, type EtcdStore } from "./store.ts";
 import { joinQueue, readFirstWaiter, waitForTurn } from "./wait-queue.ts";
 import { fromLeaseId, toLeaseId, toRevision } from "./numbers.ts";
 
@@ -121,16 +121,7 @@ export async function observe(
       }
     }
   };
-  for (let isOver = false; !isOver;) {
-    try {
-      await follow(await store.client());
-      isOver = true;
-    } catch (error) {
-      if (signal.aborted || !isReplaced(error)) {
-        throw error;
-      }
-    }
-  }
+  await store.withClient(signal, follow);
 }
 
 function isElected({ key = NOTHING, rev = "0" }: LeaderKey): {

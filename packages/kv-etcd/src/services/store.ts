@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { KvClient, KvEntry, KvNode } from "@dt/kv";
 import type { EtcdHost } from "../etcd-host.ts";
 import { messageType, type Plain } from "../protocol/messages.ts";
@@ -10,6 +11,8 @@ import { TxnBatcher } from "./txn-batcher.ts";
 const LITTLE = { from: "\0", to: "\0\0" } as const;
 /** The longest that a serializable read waits for its replica. */
 const CATCH_UP_MS = 1000;
+/** Without a delay, a host that keeps returning a closed client would block the event loop. */
+const RETRY_MS = 10;
 const KEY_VALUE = messageType("KeyValue");
 
 /** Adapts the store for the etcd services: keys are bytes, and responses have a header. */
@@ -30,6 +33,32 @@ export class EtcdStore {
 
   client(): Promise<KvClient> {
     return this.host.store();
+  }
+
+  /** Retries `read` if its client is closed, because the node replaces the client after a credential change. */
+  async withClient<T>(signal: AbortSignal, read: (client: KvClient) => Promise<T>): Promise<T> {
+    for (;;) {
+      let client: KvClient | null = null;
+      try {
+        client = await this.client();
+        return await read(client);
+      } catch (error) {
+        if (signal.aborted || !(await this.#isClosed(client, error))) {
+          throw error;
+        }
+        await sleep(RETRY_MS);
+        if (signal.aborted) {
+          throw error;
+        }
+      }
+    }
+  }
+
+  async #isClosed(client: KvClient | null, error: unknown): Promise<boolean> {
+    const { code, cause } = error as { code?: unknown; cause?: { code?: unknown } };
+    // A call in flight fails with the error of its connection.
+    const wasInFlight = client !== null && [code, cause?.code].includes("DT_RPC_CLOSED");
+    return code === "DT_RAFT_CLIENT_CLOSED" || (wasInFlight && client !== (await this.client()));
   }
 
   /** Builds a response header. The revision defaults to the newest one that this node has seen. */
@@ -63,13 +92,6 @@ export class EtcdStore {
     this.#revision = Math.max(this.#revision, revision);
     return revision;
   }
-}
-
-/** Whether the client was closed, because the node replaced it after a credential change or is stopping. */
-export function isReplaced(error: unknown): boolean {
-  const { code, cause } = error as { code?: unknown; cause?: { code?: unknown } };
-  // A call in flight fails with the error of its connection.
-  return code === "DT_RAFT_CLIENT_CLOSED" || [code, cause?.code].includes("DT_RPC_CLOSED");
 }
 
 /**

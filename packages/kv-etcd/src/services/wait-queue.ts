@@ -2,7 +2,7 @@ import type { KvClient, KvEntry, KvPage } from "@dt/kv";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { KeySpan } from "./key-range.ts";
 import { pagesOf } from "./range.ts";
-import { isReplaced, type EtcdStore } from "./store.ts";
+import type { EtcdStore } from "./store.ts";
 
 /** The TTL of the lease granted to a caller that has none. */
 const LEASE_MS = 60_000;
@@ -44,18 +44,17 @@ export async function waitForTurn(
   position: QueuePosition,
   signal: AbortSignal,
 ): Promise<number> {
-  for (;;) {
-    try {
-      const revision = await waitForPredecessor(await store.client(), name, position, signal);
-      if (revision > 0) {
-        return revision;
-      }
-    } catch (error) {
-      if (signal.aborted || !isReplaced(error)) {
-        await leave(store, position);
-        throw error;
-      }
+  try {
+    let revision = 0;
+    while (revision === 0) {
+      revision = await store.withClient(signal, (client) =>
+        waitForPredecessor(client, name, position, signal),
+      );
     }
+    return revision;
+  } catch (error) {
+    await leave(store, position);
+    throw error;
   }
 }
 

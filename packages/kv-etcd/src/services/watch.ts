@@ -9,7 +9,7 @@ import { withList, type EtcdResponse } from "../protocol/sliced-response.ts";
 import { callerOf, DENIED, findMissing, type EtcdOrigin, type RequiredPermission } from "./auth.ts";
 import { commonBegin, isWithin, toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
 import { toRead } from "./required-permissions.ts";
-import { isReplaced, sizeOfNode, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
+import { sizeOfNode, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
 import { toRevision } from "./numbers.ts";
 
 export interface WatchCreateRequest extends SpanFields {
@@ -231,19 +231,17 @@ export class WatchSession {
 
   async #run(served: ServedWatch, span: KeySpan): Promise<void> {
     const { id, end } = served;
+    const follow = (hasWaited: boolean): Promise<number> =>
+      this.#store.withClient(end.signal, (client) => this.#follow(client, served, span, hasWaited));
     try {
-      let missedBytes = await this.#follow(served, span, false);
+      let missedBytes = await follow(false);
       while (missedBytes > 0) {
         await this.#last;
         await untilRoom(missedBytes, end.signal);
-        missedBytes = await this.#follow(served, span, true);
+        missedBytes = await follow(true);
       }
     } catch (error) {
       if (end.signal.aborted) {
-        return;
-      }
-      if (isReplaced(error)) {
-        await this.#run(served, span);
         return;
       }
       this.#watches.delete(id);
@@ -263,11 +261,16 @@ export class WatchSession {
    * Queues the changes as they arrive, so that the backlog is counted here. Returns the size of the first change that
    * does not fit, or 0 at the end of the watch. With `hasWaited`, the first change always fits.
    */
-  async #follow(served: ServedWatch, span: KeySpan, hasWaited: boolean): Promise<number> {
+  async #follow(
+    client: KvClient,
+    served: ServedWatch,
+    span: KeySpan,
+    hasWaited: boolean,
+  ): Promise<number> {
     let isOwed = hasWaited;
     // The store applies only one of the filters.
     const wantsDeletes = served.request.filters?.includes("NODELETE") !== true;
-    for await (const { revision, events } of await this.#open(served, span)) {
+    for await (const { revision, events } of await this.#open(client, served, span)) {
       if (this.#isClosed) {
         break;
       }
@@ -292,9 +295,8 @@ export class WatchSession {
     return 0;
   }
 
-  async #open(served: ServedWatch, span: KeySpan): Promise<KvWatch> {
+  #open(client: KvClient, served: ServedWatch, span: KeySpan): Promise<KvWatch> {
     const { filters = [], prev_kv: previous } = served.request;
-    const client = await this.#store.client();
     this.#client = client;
     const isOne = span.to === `${span.from}\0`;
     const withPuts = filters.includes("NODELETE") ? "puts" : undefined;
