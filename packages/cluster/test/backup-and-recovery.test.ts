@@ -45,7 +45,22 @@ async function usedCluster() {
   await groups.add({ ...all, groupId: SQLITE, kind: "sqlite", options });
   const isReplicated = (id: number): boolean =>
     new Set(app.nodes.map(({ raft }) => raft.group(id)?.status().appliedIndex)).size === 1;
+  const readStart = (id: number) =>
+    Promise.all(
+      app.nodes.map(({ raft }) =>
+        raft
+          .group(id)!
+          .entries(1, 1)
+          .catch((error) => error.code),
+      ),
+    );
   for (let done = 0; done < WRITES; done++) {
+    if (done === options.snapshotEveryEntries) {
+      // A replica syncs its store at one tick, and compacts its log at the next.
+      for (const id of [COMPACTED, SQLITE]) {
+        await expect.poll(() => readStart(id)).toEqual(members.map(() => "DT_RAFT_COMPACTED"));
+      }
+    }
     await Promise.all(GROUPS.map((id) => app.increment(id)));
     // A lagging follower would make the leader take a snapshot.
     await until("the replication", () => GROUPS.every(isReplicated));
