@@ -1,5 +1,5 @@
 import type { Member, RaftClient } from "@dt/raft";
-import { createClient, RpcError, type Channel, type ServiceClient } from "@dt/rpc";
+import { createClient, RpcClient, RpcError, type Channel, type ServiceClient } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
 import { REPORT_COMMANDS } from "../commands.ts";
 import { errorCode } from "../error-code.ts";
@@ -38,7 +38,11 @@ export async function connectWithin(
 ): Promise<Channel> {
   const signal = AbortSignal.timeout(timeoutMs);
   try {
-    return await raft.connectTo(address, signal, MAX_BACKOFF_MS);
+    const channel = raft.channelTo(address);
+    if (channel instanceof RpcClient) {
+      channel.retryWithin(MAX_BACKOFF_MS);
+    }
+    return await raft.connectTo(address, signal);
   } catch (cause) {
     throw signal.aborted
       ? new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false }, { cause })

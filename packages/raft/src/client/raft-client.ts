@@ -320,17 +320,9 @@ export class RaftClient {
     return this.#links.hold(endpoint).client;
   }
 
-  /** Also shortens the current reconnect backoff. @internal */
-  connectTo(endpoint: Endpoint, signal: AbortSignal, maxBackoffMs: number): Promise<Channel>;
   /** Like `channelTo`, but connects first. Rejects if a connection attempt fails or `signal` is aborted. */
-  connectTo(endpoint: Endpoint, signal?: AbortSignal): Promise<Channel>;
-  async connectTo(
-    endpoint: Endpoint,
-    signal?: AbortSignal,
-    maxBackoffMs: number = Infinity,
-  ): Promise<Channel> {
+  async connectTo(endpoint: Endpoint, signal?: AbortSignal): Promise<Channel> {
     const { client } = this.#links.hold(endpoint);
-    client.retryWithin(maxBackoffMs);
     await client.connect(signal === undefined ? {} : { signal });
     return client;
   }
