@@ -8,6 +8,7 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   applyRecovery,
   ClusterAdmin,
@@ -434,4 +435,18 @@ test("a drained node rebuilds an incomplete replica before it transfers leadersh
   await Promise.all([2, 3].map((id) => untilComplete(id)));
   await draining;
   await expect.poll(() => group(1)!.isLeader).toBe(false);
+});
+
+test("an incomplete replica is rebuilt and leads if both other nodes are drained", async () => {
+  const { admin, down, dropHead, group, problem, untilComplete, up } = await start(3);
+  await down(2);
+  await dropHead(2);
+  // Each node checks once per second, so the offset makes every term short.
+  const draining = Promise.all([admin().drain(1), sleep(500).then(() => admin().drain(3))]);
+  await admin().until(({ nodes }) => nodes[0]!.isDrained && nodes[2]!.isDrained);
+  await up(2);
+  await until(() => problem(2) !== "");
+  await untilComplete(2);
+  await draining;
+  await expect.poll(() => group(2)?.isLeader).toBe(true);
 });

@@ -11,6 +11,11 @@ export class Drain {
   #timer: NodeJS.Timeout | null = null;
   /** The round-robin position of each group. Leadership may come back from a node that is also drained. */
   readonly #turns = new Map<number, number>();
+  /**
+   * By group, the nodes that took over while a replica was incomplete. If leadership returns, they may be drained too. They
+   * are then skipped, because a rebuild needs a stable term.
+   */
+  readonly #tried = new Map<number, Set<number>>();
 
   constructor(raft: Pick<RaftServer, "groups" | "nodeId">, priority: LeaderPriority) {
     this.#priority = priority;
@@ -29,6 +34,7 @@ export class Drain {
   end(): void {
     clearInterval(this.#timer ?? undefined);
     this.#timer = null;
+    this.#tried.clear();
   }
 
   #check(): void {
@@ -50,8 +56,16 @@ export class Drain {
     const priorityOf = ({ nodeId }: { nodeId: number }): number => this.#priority(nodeId, groupId);
     const others = group.successors();
     const isIncomplete = await Promise.all(others.map(({ nodeId }) => group.mustRebuild(nodeId)));
+    const tried = this.#tried.get(groupId) ?? new Set<number>();
+    if (isIncomplete.includes(true)) {
+      this.#tried.set(groupId, tried);
+    } else {
+      tried.clear();
+      this.#tried.delete(groupId);
+    }
     const eligible = others.filter(
-      (each, at) => isIncomplete[at] === false && priorityOf(each) > -Infinity,
+      (each, at) =>
+        isIncomplete[at] === false && !tried.has(each.nodeId) && priorityOf(each) > -Infinity,
     );
     const current = eligible.filter(({ matchIndex }) => matchIndex === lastIndex);
     const highest = Math.max(...current.map(priorityOf));
@@ -70,7 +84,8 @@ export class Drain {
     try {
       const to = await this.#successor(group);
       if (to !== null && this.isOn) {
-        await group.transferLeadership(to);
+        const leaderId = await group.transferLeadership(to);
+        this.#tried.get(group.groupId)?.add(leaderId);
       }
     } catch {
       // No node can take over now. The next check retries.
