@@ -6,9 +6,9 @@ import { expect, test } from "vitest";
 import { startStore } from "./start-store.ts";
 
 /** Takes a lock. After the waiter has joined the queue, the host gets its clients from `next`. */
-async function lock(next: (shared: KvClient, own: KvClient) => KvClient): Promise<Response> {
+async function lock(next: (shared: KvClient, closed: RaftClient) => KvClient): Promise<Response> {
   let own: KvClient | undefined;
-  let isClosed = false;
+  let closed: RaftClient | undefined;
   const [address] = await startStore(1, undefined, (shared, endpoints) => {
     if (own === undefined) {
       const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
@@ -16,12 +16,12 @@ async function lock(next: (shared: KvClient, own: KvClient) => KvClient): Promis
       const list = own.list.bind(own);
       // Closes the client while the waiter's read of the queue is in flight.
       own.list = (async (...args: Parameters<typeof list>) => {
-        isClosed = true;
+        closed = raft;
         const [page] = await Promise.all([list(...args), raft.close()]);
         return page;
       }) as typeof list;
     }
-    return isClosed ? next(shared, own) : own;
+    return closed === undefined ? own : next(shared, closed);
   });
   const body = JSON.stringify({ name: btoa("job") });
   return fetch(`http://${address}/v3/lock/lock`, { method: "POST", body });
@@ -44,5 +44,8 @@ test("a lock waiter fails if the host has no next client", async () => {
 
 test("a lock waiter fails if the host keeps its closed client", async () => {
   let calls = 0;
-  expect((await lock((shared, own) => (++calls < 100 ? own : shared))).status).toBe(503);
+  const response = await lock((shared, closed) =>
+    ++calls < 100 ? new KvClient(closed, { groupId: 2, flat: true }) : shared,
+  );
+  expect(response.status).toBe(503);
 });

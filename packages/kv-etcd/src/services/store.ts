@@ -38,12 +38,10 @@ export class EtcdStore {
   /** Retries `read` if its client is closed, because the node replaces the client after a credential change. */
   async withClient<T>(signal: AbortSignal, read: (client: KvClient) => Promise<T>): Promise<T> {
     for (;;) {
-      let client: KvClient | null = null;
       try {
-        client = await this.client();
-        return await read(client);
+        return await read(await this.client());
       } catch (error) {
-        if (signal.aborted || !(await this.#isClosed(client, error))) {
+        if (signal.aborted || !(await this.#mayRetry(error))) {
           throw error;
         }
         await sleep(RETRY_MS);
@@ -54,11 +52,14 @@ export class EtcdStore {
     }
   }
 
-  async #isClosed(client: KvClient | null, error: unknown): Promise<boolean> {
+  async #mayRetry(error: unknown): Promise<boolean> {
     const { code, cause } = error as { code?: unknown; cause?: { code?: unknown } };
-    // A call in flight fails with the error of its connection.
-    const wasInFlight = client !== null && [code, cause?.code].includes("DT_RPC_CLOSED");
-    return code === "DT_RAFT_CLIENT_CLOSED" || (wasInFlight && client !== (await this.client()));
+    if (code === "DT_RAFT_CLIENT_CLOSED") {
+      return true;
+    }
+    // A call in flight fails with the error of its connection. The caller gets that error unless the next client works.
+    const wasInFlight = [code, cause?.code].includes("DT_RPC_CLOSED");
+    return wasInFlight && (await this.revision(true).catch(() => null)) !== null;
   }
 
   /** Builds a response header. The revision defaults to the newest one that this node has seen. */
