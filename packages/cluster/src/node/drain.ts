@@ -27,6 +27,7 @@ export class Drain {
   }
 
   begin(): void {
+    this.#tried.clear();
     this.#timer ??= setInterval(() => this.#check(), POLL_MS).unref();
     this.#check();
   }
@@ -34,7 +35,6 @@ export class Drain {
   end(): void {
     clearInterval(this.#timer ?? undefined);
     this.#timer = null;
-    this.#tried.clear();
   }
 
   #check(): void {
