@@ -1,4 +1,4 @@
-import type { Member, RaftClient } from "@dt/raft";
+import { RaftClient, type Member } from "@dt/raft";
 import { createClient, RpcClient, RpcError, type Channel, type ServiceClient } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
 import { REPORT_COMMANDS } from "../commands.ts";
@@ -38,7 +38,7 @@ export async function connectWithin(
 ): Promise<Channel> {
   const signal = AbortSignal.timeout(timeoutMs);
   try {
-    const channel = raft.channelTo(address);
+    const channel = raft instanceof RaftClient ? raft.channelTo(address) : null;
     if (channel instanceof RpcClient) {
       channel.retryWithin(MAX_BACKOFF_MS);
     }
