@@ -79,7 +79,12 @@ const Bank =
     : defineService({ ...definition, database: "sqlite" });
 const error = (facts: { err?: unknown; reason?: unknown }, message: string): void =>
   void process.send?.(`${message}: ${String(facts.err ?? facts.reason)}`);
-const node = await serve(Bank, { ...options, logger: { debug() {}, info() {}, warn() {}, error } });
+const info = ({ enabled }: { enabled?: string[] }): void => {
+  if (enabled?.includes("effects in the log") === true) {
+    process.send?.("switched");
+  }
+};
+const node = await serve(Bank, { ...options, logger: { debug() {}, info, warn() {}, error } });
 process.once(
   "SIGTERM",
   () => void node.close().finally(() => process.kill(process.pid, "SIGKILL")),

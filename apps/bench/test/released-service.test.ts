@@ -39,6 +39,7 @@ test(
     const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
     const nodes = new Map<number, ChildProcess>();
     const errors: string[] = [];
+    let hasSwitched = false;
     const stop = async (nodeId: number, signal: NodeJS.Signals) => {
       const node = nodes.get(nodeId);
       nodes.delete(nodeId);
@@ -57,9 +58,15 @@ test(
       const node = fork(PROGRAM, [JSON.stringify(options)], { execArgv: [] });
       nodes.set(nodeId, node);
       let isReady = false;
-      node.on("message", (text: string) =>
-        text === "ready" ? (isReady = true) : errors.push(text),
-      );
+      node.on("message", (text: string) => {
+        if (text === "ready") {
+          isReady = true;
+        } else if (text === "switched") {
+          hasSwitched = true;
+        } else {
+          errors.push(text);
+        }
+      });
       await until(`node ${nodeId} to be ready with ${version}`, () => isReady).catch(
         (cause: unknown) => {
           throw new Error(errors.join("\n"), { cause });
@@ -139,6 +146,9 @@ test(
       await progress();
       await deploy("inputs", false);
       await deploy("switched", false);
+      // The methods may change only after the leader has logged the switch.
+      await until("the switch to effects", () => hasSwitched);
+      await progress();
       await deploy("receipts", true);
       await until("the receipts", isFilled);
       await deploy("switched", true);
