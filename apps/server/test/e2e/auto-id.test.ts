@@ -2,10 +2,10 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { applyClusterRecovery, planClusterRecovery } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
-import { RaftClient } from "@dt/raft";
+import { RaftAdmin, RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
-import { TIMEOUT_MS } from "@dt/test-kit";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
@@ -127,6 +127,11 @@ test("with node.rejoin, a removed pod sets its data aside and joins again, and a
   const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const voters = async (): Promise<number[]> =>
     (await admin.look()).nodes.filter(({ role }) => role === "voter").map(({ nodeId }) => nodeId);
+  // The put needs only two pods, but a removal is rejected until both remaining ones replicate.
+  await until("all pods to replicate", async () => {
+    const { progress } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status();
+    return progress.length > 0 && progress.every(({ matchIndex }) => matchIndex > 0);
+  });
   for (const removed of [3, 4]) {
     await admin.replaceNode(removed, null);
     await stop(last);
