@@ -67,7 +67,7 @@ function assertLeading(s: CoreState): void {
 export function digestCore(s: CoreState): string {
   const parts: (number | string | boolean)[] = [];
   parts.push(s.id, s.nowMs, s.wallMs, s.lastTickMs, s.randomState, s.electionTimeoutMs);
-  parts.push(s.electionDeadlineMs, s.heardLeaderMs, s.isStallExcused);
+  parts.push(s.electionDeadlineMs, s.heardLeaderMs, s.isStallExcused, s.recoveryWaitUntilMs ?? -1);
   parts.push(s.isLeaderDown, JSON.stringify(s.failover), JSON.stringify(s.logEnds));
   parts.push(s.term, s.vote, s.role, s.leaderId, s.commitIndex, s.appliedIndex, s.applyMs);
   parts.push(s.postponedUntilMs, s.firstReplayableIndex);

@@ -119,6 +119,11 @@ export class CoreState {
   heardLeaderMs = 0;
   /** That leader had no lease, and its process seems to have ended since. */
   isLeaderDown = false;
+  /**
+   * The end of the wait for a recovered peer; null before it starts. 0 once this node has had a leader, which may have
+   * acknowledged writes that the recovered log lacks.
+   */
+  recoveryWaitUntilMs: number | null = null;
   /** Pre-candidate after such a crash: the members that it withdraws for, and those that it has asked twice. */
   failover: { readonly preferred: readonly NodeId[]; readonly asked: readonly NodeId[] } | null =
     null;
@@ -368,6 +373,7 @@ export class CoreState {
     this.electionDeadlineMs = from.electionDeadlineMs;
     this.heardLeaderMs = from.heardLeaderMs;
     this.isLeaderDown = from.isLeaderDown;
+    this.recoveryWaitUntilMs = from.recoveryWaitUntilMs;
     this.failover = from.failover;
     this.logEnds = from.logEnds;
     this.isStallExcused = from.isStallExcused;

@@ -12,6 +12,7 @@ import {
 } from "./election/candidate.ts";
 import { noteLogEnd } from "./election/accepted-loss.ts";
 import { onPeerDown, outranks } from "./election/failover.ts";
+import { noteRecoveredLog } from "./election/recovered-peer.ts";
 import { onAppend, onHeartbeat, releaseAcks } from "./replication/follower.ts";
 import { freshSinceMs, noteFreshness } from "./read/freshness.ts";
 import { type Input, InputKind } from "./input.ts";
@@ -128,10 +129,12 @@ function receive(s: CoreState, message: Message): void {
   switch (message.kind) {
     case MessageKind.preVote:
       noteLogEnd(s, message);
+      noteRecoveredLog(s, message);
       onVoteRequest(s, message, outranks(s, message));
       break;
     case MessageKind.vote:
       noteLogEnd(s, message);
+      noteRecoveredLog(s, message);
       onVoteRequest(s, message);
       break;
     case MessageKind.preVoteReply:

@@ -53,3 +53,43 @@ describe("M14 one of two voters dies before it learns of its removal", () => {
     cluster.checkHistory();
   });
 });
+
+describe.for([{ level: 5 }, undefined])("M14 all voters are kept, newHistory %j", (newHistory) => {
+  /** Forces the members on node 1, and starts the others `delayMs` after it. */
+  function recovered(seed: number, delayMs: number) {
+    const cluster = new SimCluster({ seed, nodeCount: 3 });
+    cluster.electLeader(1);
+    cluster.settle();
+    const voters = [1, 2, 3].map((nodeId) => ({ nodeId, host: "sim", port: 7000 + nodeId }));
+    voters.forEach(({ nodeId }) => cluster.node(nodeId).stop());
+    const node = cluster.node(1);
+    const rest = { start: voters, snapshotConfig: null, wallMs: 1, newHistory };
+    const plan = planForcedMembers(node.disk.durable.state(), { nodeId: 1, voters, ...rest });
+    cluster.script(() => {
+      node.disk.write(plan.write, () => {});
+      node.disk.flush();
+      node.start();
+    });
+    cluster.run(delayMs);
+    cluster.script(() => [2, 3].forEach((id) => cluster.node(id).start()));
+    return { cluster, plan };
+  }
+
+  test("the group continues from the forced configuration", () => {
+    const dropped = Array.from({ length: 100 }, (_, seed) => seed).filter((seed) => {
+      const { cluster, plan } = recovered(seed, 10 * seed);
+      cluster.run(4 * cluster.electionMs);
+      return [1, 2, 3].some((id) => cluster.node(id).core.configuration.term !== plan.term);
+    });
+    expect(dropped).toEqual([]);
+  });
+
+  test("the others elect a leader if the recovered node is lost during its election", () => {
+    const { cluster, plan } = recovered(1, 0);
+    const hasTerm = () => [2, 3].every((id) => cluster.node(id).core.term >= plan.term);
+    cluster.runUntil(hasTerm, 4 * cluster.electionMs, "the new term");
+    cluster.node(1).crash();
+    cluster.runUntil(() => cluster.leader !== null, 30 * cluster.electionMs, "a leader");
+    expect(cluster.leader?.core.configuration.term).toBeLessThan(plan.term);
+  });
+});

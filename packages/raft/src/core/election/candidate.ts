@@ -15,6 +15,7 @@ import { dropAskedReads, tickAskedReads } from "../read/remote-reads.ts";
 import { becomeFollower, enterTerm } from "./role.ts";
 import { noteWallClock } from "../log/timestamp.ts";
 import {
+  awaitsRecoveredPeer,
   campaignDelayMs,
   excuseStall,
   isLeaderAlive,
@@ -50,6 +51,10 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
       acceptLoss(s);
     }
     askAboutRemoval(s);
+    return;
+  }
+  if (awaitsRecoveredPeer(s, s.log.lastTerm)) {
+    startElectionTimer(s);
     return;
   }
   if (s.role === Role.candidate && !s.hasOwnVote) {

@@ -3,7 +3,7 @@ import { lacksCommitted } from "../replication/heard-commit.ts";
 import { isMemberOf, isVoterIn } from "../membership/membership.ts";
 import { MessageKind, type NodeId, type VoteReply, type VoteRequest } from "../message.ts";
 import { becomeFollower } from "./role.ts";
-import { isLeaderAlive, restartElectionTimer } from "./timing.ts";
+import { awaitsRecoveredPeer, isLeaderAlive, restartElectionTimer } from "./timing.ts";
 
 /**
  * Handles a vote request. A grant is sent once it is durable. While a leader is alive, only its
@@ -24,9 +24,9 @@ export function onVoteRequest(
     s.out.send(voteReply(s, kind, request.from, s.term, false, removedAtIndex));
     return;
   }
+  const isEligible = isUpToDate(s, request) && !awaitsRecoveredPeer(s, request.lastTerm);
   if (request.kind === MessageKind.preVote) {
-    const isGranted =
-      request.term > s.term && !isOutranked && !isLeaderAlive(s) && isUpToDate(s, request);
+    const isGranted = request.term > s.term && !isOutranked && !isLeaderAlive(s) && isEligible;
     const term = isGranted ? request.term : s.term;
     replyToVote(s, MessageKind.preVoteReply, request.from, term, isGranted);
     return;
@@ -41,7 +41,7 @@ export function onVoteRequest(
     becomeFollower(s, request.term, 0);
   }
   const canVote = isRetry || (s.vote === 0 && s.leaderId === 0);
-  if (!canVote || !isUpToDate(s, request)) {
+  if (!canVote || !isEligible) {
     replyToVote(s, MessageKind.voteReply, request.from, s.term, false);
     return;
   }

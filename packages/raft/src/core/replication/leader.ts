@@ -30,6 +30,7 @@ export const MOST_INTERVALS = 4;
 export function becomeLeader(s: CoreState): void {
   s.role = Role.leader;
   s.leaderId = s.id;
+  s.recoveryWaitUntilMs = 0;
   s.out.hasRoleChange = true;
   s.termStartIndex = s.log.lastIndex + 1;
   s.heartbeatDueMs = s.nowMs + s.options.heartbeatMs;
