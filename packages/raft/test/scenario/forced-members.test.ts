@@ -62,6 +62,7 @@ describe.for([{ level: 5 }, undefined])("M14 all voters are kept, newHistory %j"
     cluster.settle();
     const voters = [1, 2, 3].map((nodeId) => ({ nodeId, host: "sim", port: 7000 + nodeId }));
     voters.forEach(({ nodeId }) => cluster.node(nodeId).stop());
+    cluster.run(200);
     const node = cluster.node(1);
     const rest = { start: voters, snapshotConfig: null, wallMs: 1, newHistory };
     const plan = planForcedMembers(node.disk.durable.state(), { nodeId: 1, voters, ...rest });
@@ -82,6 +83,18 @@ describe.for([{ level: 5 }, undefined])("M14 all voters are kept, newHistory %j"
       return [1, 2, 3].some((id) => cluster.node(id).core.configuration.term !== plan.term);
     });
     expect(dropped).toEqual([]);
+  });
+
+  test("the others elect no leader of their own, although the recovered node is far away", () => {
+    for (let seed = 0; seed < 50; seed++) {
+      const { cluster } = recovered(seed, 20 * seed);
+      for (const id of [2, 3]) {
+        cluster.network.setLink(1, id, { delayMinMs: 30, delayMaxMs: 30 });
+        cluster.network.setLink(id, 1, { delayMinMs: 30, delayMaxMs: 30 });
+      }
+      cluster.runUntil(() => cluster.leader !== null, 6 * cluster.electionMs, "a leader");
+      expect(cluster.leader?.id, `seed ${seed}`).toBe(1);
+    }
   });
 
   test("the others elect a leader if the recovered node is lost during its election", () => {

@@ -15,7 +15,6 @@ import { dropAskedReads, tickAskedReads } from "../read/remote-reads.ts";
 import { becomeFollower, enterTerm } from "./role.ts";
 import { noteWallClock } from "../log/timestamp.ts";
 import {
-  awaitsRecoveredPeer,
   campaignDelayMs,
   excuseStall,
   isLeaderAlive,
@@ -23,11 +22,15 @@ import {
   startElectionTimer,
 } from "./timing.ts";
 import { acceptLoss, awaitsLostCommits } from "./accepted-loss.ts";
+import { awaitsRecoveredPeer, isRecoveryReportDue } from "./recovered-peer.ts";
 import { replyToVote } from "./voter.ts";
 import { askWitnesses, finishReleases } from "../witness/witnessing.ts";
 
 export function tickElection(s: CoreState, sinceLastTickMs: number): void {
   tickAskedReads(s);
+  if (isRecoveryReportDue(s) && mayCampaign(s)) {
+    askPeers(s, MessageKind.preVote, s.term);
+  }
   if (s.hasWitness && isAsking(s)) {
     askWitnesses(s);
   } else if (s.hasWitness) {

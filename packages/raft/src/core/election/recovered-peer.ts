@@ -2,26 +2,32 @@
 // configuration, they can elect a leader that overwrites it. A node that starts therefore waits for a recovered peer to win.
 import type { CoreState } from "../core-state.ts";
 import { FORCED_TERMS } from "../history.ts";
-import { isVoterIn } from "../membership/membership.ts";
-import { MessageKind, type VoteRequest } from "../message.ts";
-import { askPeer, mayCampaign } from "./candidate.ts";
+import type { VoteRequest } from "../message.ts";
 import { becomeFollower } from "./role.ts";
 
 /** The wait ends after this many election timeouts, because the recovered peer may fail too. */
 const WAIT_TIMEOUTS = 10;
 
-/** Starts the wait on this node or on the sender, if only the other's log was recovered. */
-export function noteRecoveredLog(s: CoreState, { from, lastTerm }: VoteRequest): void {
-  if (lastTerm - s.log.lastTerm >= FORCED_TERMS && s.recoveryWaitUntilMs === null) {
+/** A recovered node reports its log once per heartbeat, so that the others wait before their first timeout expires. */
+export function isRecoveryReportDue(s: CoreState): boolean {
+  return (
+    s.recoveryWaitUntilMs === null &&
+    // A forced configuration has no witness, and the reports would delay a request to one.
+    !s.hasWitness &&
+    s.configs.active.term - s.log.termAt(s.commitIndex) >= FORCED_TERMS &&
+    s.nowMs - s.askedVotesMs >= s.options.heartbeatMs
+  );
+}
+
+/** Starts the wait if the sender's log has a recovery that this log lacks. */
+export function noteRecoveredLog(s: CoreState, { lastTerm }: VoteRequest): void {
+  if (s.recoveryWaitUntilMs === null && lastTerm - s.log.lastTerm >= FORCED_TERMS) {
     s.recoveryWaitUntilMs = s.nowMs + WAIT_TIMEOUTS * s.options.electionTimeoutMaxMs;
     becomeFollower(s, s.term, 0);
-  } else if (
-    s.log.lastTerm - lastTerm >= FORCED_TERMS &&
-    s.leaderId === 0 &&
-    isVoterIn(s.configs.active, from) &&
-    mayCampaign(s)
-  ) {
-    // A pre-vote for the current term only reports the end of the log.
-    askPeer(s, from, MessageKind.preVote, s.term);
   }
+}
+
+/** Whether a candidate whose log ends in `lastTerm` must wait for a recovered peer. */
+export function awaitsRecoveredPeer(s: CoreState, lastTerm: number): boolean {
+  return s.nowMs < (s.recoveryWaitUntilMs ?? 0) && lastTerm - s.log.lastTerm < FORCED_TERMS;
 }

@@ -1,5 +1,4 @@
 import type { CoreState } from "../core-state.ts";
-import { FORCED_TERMS } from "../history.ts";
 import { Role } from "../output.ts";
 import { nextRandom, randomBetween } from "../random.ts";
 
@@ -45,11 +44,6 @@ export function yieldElection(s: CoreState): void {
  */
 export function campaignDelayMs(s: CoreState): number {
   return Math.min(DELAY_FACTOR * s.applyMs, s.options.electionTimeoutMaxMs);
-}
-
-/** Whether a candidate whose log ends in `lastTerm` must wait for a recovered peer: see `noteRecoveredLog`. */
-export function awaitsRecoveredPeer(s: CoreState, lastTerm: number): boolean {
-  return s.nowMs < (s.recoveryWaitUntilMs ?? 0) && lastTerm - s.log.lastTerm < FORCED_TERMS;
 }
 
 export function leaderHeard(s: CoreState): void {

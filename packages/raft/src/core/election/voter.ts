@@ -2,8 +2,9 @@ import type { CoreState } from "../core-state.ts";
 import { lacksCommitted } from "../replication/heard-commit.ts";
 import { isMemberOf, isVoterIn } from "../membership/membership.ts";
 import { MessageKind, type NodeId, type VoteReply, type VoteRequest } from "../message.ts";
+import { awaitsRecoveredPeer } from "./recovered-peer.ts";
 import { becomeFollower } from "./role.ts";
-import { awaitsRecoveredPeer, isLeaderAlive, restartElectionTimer } from "./timing.ts";
+import { isLeaderAlive, restartElectionTimer } from "./timing.ts";
 
 /**
  * Handles a vote request. A grant is sent once it is durable. While a leader is alive, only its
