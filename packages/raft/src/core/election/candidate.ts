@@ -29,6 +29,7 @@ import { askWitnesses, finishReleases } from "../witness/witnessing.ts";
 export function tickElection(s: CoreState, sinceLastTickMs: number): void {
   tickAskedReads(s);
   if (isRecoveryReportDue(s) && mayCampaign(s)) {
+    // A pre-vote for the current term starts no election.
     askPeers(s, MessageKind.preVote, s.term);
   }
   if (s.hasWitness && isAsking(s)) {
