@@ -5,7 +5,7 @@ import { heartbeat, preVote, vote } from "../messages.test.kit.ts";
 import { Role } from "../output.ts";
 
 /** Node 3 reports a log that ends in a forced configuration. */
-const REPORT = preVote(1001, 2, 1001, 3);
+const REPORT = preVote(2001, 2, 2001, 3);
 
 test("a node that waits for a recovered peer does not campaign until the wait ends", () => {
   const node = idleFollower({ log: entries(1) });
@@ -22,7 +22,7 @@ test("a node that waits for a recovered peer votes only for a recovered log", ()
   node.receive(REPORT);
   expect(node.receive(preVote(2, 1, 1)).messages).toMatchObject([{ granted: false }]);
   expect(node.receive(vote(2, 1, 1)).messages).toMatchObject([{ granted: false }]);
-  node.receive(vote(1002, 2, 1001, 3));
+  node.receive(vote(2002, 2, 2001, 3));
   expect(node.persistAll().messages).toMatchObject([{ to: 3, granted: true }]);
 });
 
