@@ -10,6 +10,8 @@ const MAX_KEPT_BYTES = 64 << 20;
 /** Data that is not requested within this time is discarded. */
 const KEPT_MS = 1000;
 
+let keptBytes = 0;
+
 interface Releasable {
   release(): void;
 }
@@ -22,7 +24,6 @@ interface Kept<T> {
 
 /** Reads the data that consumers are about to request while they process the previous response. */
 export class ReadAhead<T extends Releasable> {
-  static #keptBytes = 0;
   /** By start offset. */
   readonly #kept = new Map<number, Kept<T>>();
 
@@ -36,12 +37,12 @@ export class ReadAhead<T extends Releasable> {
       this.#drop(oldest);
     }
     if (
-      ReadAhead.#keptBytes + maxBytes > MAX_KEPT_BYTES ||
+      keptBytes + maxBytes > MAX_KEPT_BYTES ||
       !memoryBudget.tryReserve("responses", maxBytes)
     ) {
       return;
     }
-    ReadAhead.#keptBytes += maxBytes;
+    keptBytes += maxBytes;
     const timer = setTimeout(() => this.#drop(offset), KEPT_MS).unref();
     // After a failure, the request reads again and reports the error.
     this.#kept.set(offset, { maxBytes, piece: read().catch(() => null), timer });
@@ -68,7 +69,7 @@ export class ReadAhead<T extends Releasable> {
   #forget(offset: number, { maxBytes, timer }: Kept<T>): void {
     this.#kept.delete(offset);
     clearTimeout(timer);
-    ReadAhead.#keptBytes -= maxBytes;
+    keptBytes -= maxBytes;
     memoryBudget.release("responses", maxBytes);
   }
 }
