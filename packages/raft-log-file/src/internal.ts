@@ -10,3 +10,5 @@ export { restoreStatus } from "./inspect/restore-status.ts";
 export { isOutOfFiles } from "./log-error.ts";
 export { startHistory } from "./inspect/start-history.ts";
 export { backgroundOf } from "./fs/background.ts";
+export { DiskDirectory } from "./testing/disk-directory.ts";
+export { DiskInode } from "./testing/disk-inode.ts";
