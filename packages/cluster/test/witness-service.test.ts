@@ -32,5 +32,6 @@ test("a rejected record does not block other records in the same batch", async (
   const wrong = store.swap({ ...witnessId, groupId: 8 }, 0, { ...NEW_WITNESS, term: 3 });
   const read = store.read(witnessId);
   await expect(wrong).rejects.toThrow("a new witness record must not contain a vote");
+  await expect(wrong).rejects.toMatchObject({ code: "DT_RPC_REMOTE" });
   expect(await read).toMatchObject({ record: NEW_WITNESS });
 });

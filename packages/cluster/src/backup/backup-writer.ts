@@ -3,7 +3,7 @@ import type { BackupHead } from "../gen/backup.ts";
 import type { GroupWarning, LeftOut, NamedGroup } from "./omissions.ts";
 import { watched, type Progress, type StartProgress } from "./progress.ts";
 import { writeEnd, writeEntries, writeSnapshotFile, type SavedHead } from "./snapshot-file.ts";
-import type { SentPart } from "./source-node.ts";
+import { incompleteBackup, type SentPart } from "./source-node.ts";
 
 /** Progress of saving one group: in snapshot bytes, or in entries if its log is saved too. */
 class PartProgress {
@@ -112,7 +112,7 @@ export class BackupWriter {
         count++;
       }
       if (head === null) {
-        throw new Error(`the node sent no snapshot of group ${groupId}`);
+        throw incompleteBackup(`the node sent no snapshot of group ${groupId}`);
       }
     } catch (error) {
       await this.#handle.truncate(size);

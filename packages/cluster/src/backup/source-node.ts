@@ -99,6 +99,11 @@ export async function* partsOf(messages: AsyncGenerator<BackupPart>): AsyncGener
   }
 }
 
+/** The error for a stream that has ended without all the parts of a backup. */
+export function incompleteBackup(fact: string): RpcError {
+  return new RpcError({ code: "DT_RPC_PROTOCOL", violation: "incomplete backup", fact });
+}
+
 async function* contentOf(
   messages: AsyncIterator<BackupPart>,
   byteLength: number,
@@ -106,7 +111,7 @@ async function* contentOf(
   for (let left = byteLength; left > 0;) {
     const next = await messages.next();
     if (next.done === true) {
-      throw new Error(`the node sent ${left} bytes fewer than it announced`);
+      throw incompleteBackup(`the node sent ${left} bytes fewer than it announced`);
     }
     const { content } = next.value;
     left -= content.length;

@@ -5,7 +5,7 @@ import { historyTerm } from "@dt/raft/internal";
 import { askNodes, type NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
 import { retryUntil } from "../retry-until.ts";
-import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
+import { ClusterWitnessStore, isFailedProposal } from "../witness/cluster-witness-store.ts";
 import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
 import {
   decodeTopology,
@@ -530,11 +530,15 @@ export class GroupAdmin {
     }
   }
 
-  /** The witness record must exist before the group does. */
+  /** The witness record must exist before the group does. Creating it again changes nothing. */
   async #createWitness(groupId: number, { incarnation, witness }: GroupEntry): Promise<void> {
     if (witness !== undefined) {
       const store = new ClusterWitnessStore(() => this.#raft);
-      await whenSupported(this.#timeoutMs, () => store.create({ groupId, incarnation, witness }));
+      await whenSupported(
+        this.#timeoutMs,
+        () => store.create({ groupId, incarnation, witness }),
+        isFailedProposal,
+      );
     }
   }
 

@@ -8,6 +8,7 @@ import {
   type WitnessStore,
   type WitnessSwap,
 } from "@dt/raft";
+import { RpcError, Status } from "@dt/rpc";
 import { WITNESS_COMMANDS } from "../commands.ts";
 import {
   WitnessResponses,
@@ -95,10 +96,31 @@ export class ClusterWitnessStore implements WitnessStore {
 
 function settle({ resolve, reject }: Waiting, outcome: WitnessOutcome | undefined): void {
   if (outcome === undefined || outcome.failure !== "") {
-    reject(new Error(outcome?.failure ?? "the config group returned no result"));
+    reject(toError(outcome?.failure ?? "the config group returned no result"));
   } else {
     resolve(outcome);
   }
+}
+
+/** An outcome has only the message of the leader's error, which starts with its code. */
+function toError(remoteMessage: string): RpcError {
+  const remoteCode = /^DT_\w+(?=: )/u.exec(remoteMessage)?.[0] ?? "DT_RPC_HANDLER_FAILED";
+  return new RpcError({
+    code: "DT_RPC_REMOTE",
+    status: Status.internal,
+    remoteCode,
+    remoteMessage,
+    detail: null,
+  });
+}
+
+/** Whether the config group failed to commit a record, for example because its leader changed. */
+export function isFailedProposal(error: unknown): boolean {
+  return (
+    error instanceof RpcError &&
+    error.status === Status.internal &&
+    error.remoteCode?.startsWith("DT_RAFT_") === true
+  );
 }
 
 function stateOf({ version, record }: WitnessOutcome): WitnessState | null {
