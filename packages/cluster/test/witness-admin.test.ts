@@ -1,11 +1,18 @@
-import { RaftClient, RaftError } from "@dt/raft";
+import { RaftAdmin, RaftClient, RaftError } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
-import { GroupAdmin, startNode } from "../src/index.ts";
+import {
+  GroupAdmin,
+  startNode,
+  type GroupChange,
+  type ListedGroup,
+  type NewGroup,
+} from "../src/index.ts";
 import { isWitnessEntry } from "../src/witness/witness-entry.ts";
 
 const timeoutMs = 60_000;
+const TRIO = { kind: "tree", members: [1, 2, 3] };
 const PAIR = { kind: "tree", members: [1, 2], hasWitness: true };
 
 const members = (await freePorts(3)).map((port, at) => ({
@@ -58,4 +65,42 @@ test("reports the leader's code if the witness cannot be written in time", async
     code: "DT_RPC_REMOTE",
     remoteCode: "DT_RAFT_LEADERSHIP_LOST",
   });
+});
+
+/** Waits until this many replicas and witnesses vote. */
+function expectVotes(groupId: number, replicas: number, witnesses: number): Promise<void> {
+  const votes = async (): Promise<unknown> => {
+    const { configuration } = await new RaftAdmin(client, groupId).status();
+    return [configuration?.voters.length, configuration?.witnesses.length];
+  };
+  return expect.poll(votes).toEqual([replicas + witnesses, witnesses]);
+}
+
+async function changed(group: NewGroup, change: GroupChange): Promise<ListedGroup> {
+  return admin.change((await admin.add(group)).groupId, change);
+}
+
+test("finishes interrupted resizes without an operator, and changes no other witness", async () => {
+  const untouched = [
+    await admin.add({ ...PAIR, hasWitness: false }),
+    await changed(PAIR, { members: [1, 2, 3] }),
+    await changed(PAIR, { members: [1], replicas: 2 }),
+    // Node 9 never arrives.
+    await changed(PAIR, { members: [1, 2, 9], replicas: 3 }),
+  ];
+  const two = await changed(TRIO, { members: [1, 2], replicas: 2 });
+  const three = await changed(PAIR, { members: [1, 2, 3], replicas: 3 });
+  const one = await changed(PAIR, { members: [1], replicas: 1 });
+  await expectVotes(two.groupId, 2, 1);
+  await expectVotes(three.groupId, 3, 0);
+  await expectVotes(one.groupId, 1, 0);
+  expect(await Promise.all(untouched.map(({ groupId }) => admin.get(groupId)))).toEqual(untouched);
+});
+
+test("does not finish a resize that a later command has replaced", async () => {
+  const outdated = await changed(TRIO, { members: [1, 2], replicas: 2 });
+  await expectVotes(outdated.groupId, 2, 0);
+  const later = await admin.change(outdated.groupId, { members: [1, 9], replicas: 2 });
+  await admin.finishResize(outdated);
+  expect(await admin.get(outdated.groupId)).toEqual(later);
 });

@@ -4,6 +4,7 @@ import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessPlace } from
 import { historyTerm } from "@dt/raft/internal";
 import { askNodes, type NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
+import { areSameNodes } from "../groups/next-members.ts";
 import { retryUntil } from "../retry-until.ts";
 import { ClusterWitnessStore, isFailedProposal } from "../witness/cluster-witness-store.ts";
 import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
@@ -30,7 +31,7 @@ import {
 import { CONFIG_GROUP_ID, TOPICS } from "./names.ts";
 import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
 import {
-  REPLICAS_WITH_WITNESS,
+  awaitsWitnessChange,
   needsTopicCount,
   topicCounts,
   wantedReplicas,
@@ -61,7 +62,7 @@ export interface GroupChange {
   readonly members?: readonly number[];
   /**
    * The wanted replica count. Default: the number of `members` if that changes, otherwise the current count. With
-   * two `members` it also records that the group wants a witness, which `ClusterAdmin.widen` adds.
+   * `members` it is a resize: the cluster then adds a witness to two members, and removes one that is no longer needed.
    */
   readonly replicas?: number;
   /** Replaces all options of the entry. Omitted options fall back to those of the kind and the node. */
@@ -355,12 +356,12 @@ export class GroupAdmin {
       }
       const { length } = change.members ?? entry.members;
       const resized = length === entry.members.length ? {} : { replicas: length };
-      const { wantsWitness: wasWanted = false, ...rest } = entry;
+      const { wantsWitness: _earlier, ...rest } = entry;
       const isResize = change.members !== undefined && change.replicas !== undefined;
-      const wantsWitness =
-        length === REPLICAS_WITH_WITNESS && entry.witness === undefined && (isResize || wasWanted);
-      const intent = wantsWitness ? { wantsWitness } : {};
-      return checkGroupEntry(groupId, { ...rest, ...resized, ...intent, ...change });
+      const next = checkGroupEntry(groupId, { ...rest, ...resized, ...change });
+      const wantsWitness = isResize ? entry.witness === undefined : entry.wantsWitness;
+      const unfinished = { ...next, wantsWitness };
+      return awaitsWitnessChange(unfinished) ? unfinished : next;
     });
   }
 
@@ -369,22 +370,51 @@ export class GroupAdmin {
    * treats the witness as an initial member until the group's log has a membership change. Rejects like `change`.
    */
   async setWitness(groupId: number, hasWitness: boolean): Promise<ListedGroup> {
-    return this.#edit(groupId, async (entry) => {
-      const { witness, wantsWitness, ...rest } = entry;
-      if (entry.state === "removed") {
-        throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
-      }
-      if (hasWitness === (witness !== undefined)) {
-        return wantsWitness === undefined ? null : { ...rest, witness };
-      }
-      if (witness !== undefined) {
-        // The record stays until the group is removed: the leader needs its vote to remove the witness.
-        return { ...rest, retiredWitness: witness };
-      }
-      const next = { ...rest, witness: (entry.retiredWitness ?? FIRST_WITNESS) - 1 };
-      await this.#createWitness(groupId, next);
-      return next;
-    });
+    return this.#edit(groupId, (entry) => this.#withWitness(groupId, entry, hasWitness));
+  }
+
+  /**
+   * Makes the witness change that a resize has left. Does nothing if the group has no leader, does not have its
+   * members yet, or if its entry has changed since it was listed.
+   * @internal
+   */
+  async finishResize({ groupId, entry, revision }: ListedGroup): Promise<void> {
+    if (!awaitsWitnessChange(entry)) {
+      return;
+    }
+    const status = await new RaftAdmin(this.#raft, groupId)
+      .status({ timeoutMs: RESPONSE_MS })
+      .catch(() => null);
+    const { voters = [], witnesses = [] } = status?.configuration ?? {};
+    const replicas = voters.filter((id) => !witnesses.includes(id));
+    const isDecided = status !== null && status.configurationIndex <= status.commitIndex;
+    if (isDecided && areSameNodes(replicas, entry.members)) {
+      await this.#edit(groupId, (now, current) =>
+        current === revision ? this.#withWitness(groupId, now, now.wantsWitness === true) : null,
+      );
+    }
+  }
+
+  /** Creates the record of a new witness. Returns null if the entry needs no change. */
+  async #withWitness(
+    groupId: number,
+    entry: GroupEntry,
+    hasWitness: boolean,
+  ): Promise<GroupEntry | null> {
+    const { witness, wantsWitness, ...rest } = entry;
+    if (entry.state === "removed") {
+      throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
+    }
+    if (hasWitness === (witness !== undefined)) {
+      return wantsWitness === undefined ? null : { ...rest, witness };
+    }
+    if (witness !== undefined) {
+      // The record stays until the group is removed: the leader needs its vote to remove the witness.
+      return { ...rest, retiredWitness: witness };
+    }
+    const next = { ...rest, witness: (entry.retiredWitness ?? FIRST_WITNESS) - 1 };
+    await this.#createWitness(groupId, next);
+    return next;
   }
 
   /**
@@ -545,7 +575,7 @@ export class GroupAdmin {
   /** `edit` returns null to leave the entry unchanged. */
   async #edit(
     groupId: number,
-    edit: (entry: GroupEntry) => GroupEntry | null | Promise<GroupEntry | null>,
+    edit: (entry: GroupEntry, revision: number) => GroupEntry | null | Promise<GroupEntry | null>,
   ): Promise<ListedGroup> {
     for (;;) {
       const before = await this.get(groupId);
@@ -555,7 +585,7 @@ export class GroupAdmin {
       if (before.entry instanceof ServerError) {
         throw before.entry;
       }
-      const entry = await edit(before.entry);
+      const entry = await edit(before.entry, before.revision);
       if (entry === null) {
         return before;
       }

@@ -38,7 +38,7 @@ const ENTRY = z
     replicas: z.int().min(1).optional(),
     /** The id of the witness of a group with two members. It is not a node. */
     witness: z.int().min(1).max(MAX_ID).optional(),
-    /** A resize to two members has not added the witness yet. */
+    /** Set while a resize has yet to add (true) or remove (false) the witness. */
     wantsWitness: z.boolean().optional(),
     /** The last witness that the group removed. Its id cannot be reused. */
     retiredWitness: z.int().min(1).max(MAX_ID).optional(),

@@ -52,6 +52,24 @@ export function wantedReplicas(
   return wanted;
 }
 
+/** A single replica keeps its witness while it waits for a second one. */
+export function needsWitness(size: number, wanted: number, hasWitness: boolean): boolean {
+  return size === REPLICAS_WITH_WITNESS || (hasWitness && size === 1 && wanted > 1);
+}
+
+/** Whether a resize has yet to add or remove the witness. A witness that no resize has asked to change stays as it is. */
+export function awaitsWitnessChange(entry: GroupEntry | ServerError): entry is GroupEntry {
+  if (entry instanceof ServerError || entry.state !== "wanted") {
+    return false;
+  }
+  const { members, replicas = members.length, wantsWitness } = entry;
+  const hasWitness = entry.witness !== undefined;
+  return (
+    wantsWitness === !hasWitness &&
+    wantsWitness === needsWitness(members.length, replicas, hasWitness)
+  );
+}
+
 /** Why a group cannot want `count` replicas, or null. The default is allowed in a cluster of any size. */
 export function problemOfReplicas(count: number, nodeCount: number): string | null {
   const most = Math.max(nodeCount, DEFAULT_REPLICAS);

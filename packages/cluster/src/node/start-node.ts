@@ -46,6 +46,7 @@ import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { applyStaged } from "../recovery/staged-recovery.ts";
 import { addSurvivorService } from "../recovery/survivor-service.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
+import { finishResizes } from "../witness/finish-resizes.ts";
 import { addWitnessService } from "../witness/witness-service.ts";
 import { Announcer } from "../zones/announcer.ts";
 import { encodeNodeEntry, labelsOf } from "../zones/labels.ts";
@@ -403,6 +404,10 @@ class NodeHost {
       });
     }
     addWitnessService(commands, group, stateMachine);
+    leaderTasks.add(
+      (term) => finishResizes(term, source, client),
+      (err) => groupsLogger.warn({ err }, "cannot finish a resize; retrying"),
+    );
     addAclService(commands, { group, acl, security, logger: auditLogger, audit: this.#audit });
     return {
       ...node,

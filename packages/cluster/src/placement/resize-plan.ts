@@ -2,7 +2,7 @@ import { isReachable } from "../admin/admin-errors.ts";
 import type { ClusterStatus, GroupRow } from "../admin/cluster-status.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
+import { needsWitness } from "../metadata/wanted-replicas.ts";
 import { labelsByNode, type LabelsByNode } from "../zones/labels.ts";
 import { toPlaced } from "./placed-groups.ts";
 import type { PlacedGroup, Placement, PlacementStrategy } from "./placement.ts";
@@ -45,11 +45,6 @@ export function planReplicas(
 ): Resize[] {
   const planner = new Planner(clusterStatus, placing);
   return groups.map((group) => planner.resize(group, count, count));
-}
-
-/** A single replica keeps its witness while it waits for a second one. */
-function needsWitness(size: number, wantedReplicas: number, hasWitness: boolean): boolean {
-  return size === REPLICAS_WITH_WITNESS || (hasWitness && size === 1 && wantedReplicas > 1);
 }
 
 /** Chooses members group by group. Each choice counts toward the load of the nodes for the next one. */
