@@ -12,3 +12,11 @@ export { startHistory } from "./inspect/start-history.ts";
 export { backgroundOf } from "./fs/background.ts";
 export { DiskDirectory } from "./testing/disk-directory.ts";
 export { DiskInode } from "./testing/disk-inode.ts";
+export {
+  readText,
+  removeIfThere,
+  removeTree,
+  withFile,
+  writeFrom,
+  writeText,
+} from "./fs/file-io.ts";

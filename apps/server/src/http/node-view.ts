@@ -19,7 +19,7 @@ import type { OffsetHistory } from "./console/queue/offset-history.ts";
 
 interface Sources extends Pick<MetricSources, "validities" | "check"> {
   readonly raft: Pick<MetricSources["raft"], "group" | "groups">;
-  readonly directory: Pick<MetricSources["directory"], "path">;
+  readonly directory: Pick<MetricSources["directory"], "path" | "fileSystem">;
 }
 
 /** Returns the handler that reports this node's local state. */
@@ -27,7 +27,7 @@ export function nodeViewHandler(
   { raft, directory, validities, check }: Sources,
   history: OffsetHistory | null,
 ): (request: LookRequest) => Promise<NodeView> {
-  const disk = new DiskSpace(directory.path);
+  const disk = new DiskSpace(directory.path, directory.fileSystem);
   const version = versionOfPackage();
   const watchers = (key: string): Watcher[] => {
     const group = raft.group(CONFIG_GROUP_ID);

@@ -66,7 +66,8 @@ function internalErrors(
 /** The sources that a scrape reads. */
 export interface MetricSources {
   readonly raft: RaftServer;
-  readonly directory: Pick<DataDirectory, "path" | "sharedSyncs">;
+  readonly directory: Pick<DataDirectory, "path" | "sharedSyncs"> &
+    Partial<Pick<DataDirectory, "fileSystem">>;
   readonly validities: () => readonly CertificateValidity[];
   readonly check: Pick<ReplicaCheck, "differences">;
   readonly underReplicated: () => readonly UnderReplicatedGroup[];
@@ -91,7 +92,7 @@ export class NodeMetrics {
   async collect(sources: MetricSources): Promise<Family[]> {
     const { raft, directory, validities, check, underReplicated } = sources;
     const { calls, meter } = this;
-    this.#disk ??= new DiskSpace(directory.path);
+    this.#disk ??= new DiskSpace(directory.path, directory.fileSystem);
     const groups = raft.groups();
     const [rpc, log] = await Promise.all([
       rpcMetrics(raft, calls, meter),

@@ -1,8 +1,9 @@
-import { mkdir, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { EntryBatch, LogBase, Member, SnapshotMeta } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, type DataDirectoryOptions } from "@dt/raft-log-file";
+import { removeTree } from "@dt/raft-log-file/internal";
 import { argumentError, fileError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { keepRestored } from "./restored-groups.ts";
@@ -23,7 +24,7 @@ const MOVED_NAME = /^(LOCK|peers|journal-(0|1|life)|[1-9]\d*)$/u;
  */
 export async function checkNew(path: string): Promise<string[] | null> {
   const list = (directory: string): Promise<string[] | null> =>
-    unlessMissing(() => readdir(directory)).catch((cause: unknown) => {
+    unlessMissing(() => nodeFileSystem.list(directory)).catch((cause: unknown) => {
       throw fileError(directory, cause);
     });
   const all = await list(path);
@@ -66,11 +67,11 @@ export async function makeDataDirectory(
   const { path } = options;
   const leftovers = await checkNew(path);
   for (const name of leftovers ?? []) {
-    await remove(join(path, name));
+    await removeTree(nodeFileSystem, join(path, name));
   }
   // An existing directory may be a mount point, which a rename can neither replace nor cross.
   const staging = leftovers === null ? `${path}${STAGING}` : join(path, STAGING);
-  await remove(staging);
+  await removeTree(nodeFileSystem, staging);
   try {
     await mkdir(dirname(path), { recursive: true });
     const data = await DataDirectory.open({ ...options, path: staging });
@@ -85,31 +86,27 @@ export async function makeDataDirectory(
     // A node may have been started on the directory meanwhile.
     await checkNew(path);
   } catch (error) {
-    await remove(staging);
+    await removeTree(nodeFileSystem, staging);
     throw error;
   }
   try {
-    await (leftovers === null ? rename(staging, path) : moveContent(staging, path));
+    await (leftovers === null ? nodeFileSystem.rename(staging, path) : moveContent(staging, path));
     await nodeFileSystem.syncDirectory(dirname(staging));
   } catch (cause) {
     throw fileError(path, cause);
   }
 }
 
-/** Moves the identity last, after the other moves are durable. */
+/** Moves the identity last, after the other moves are durable. A `FileSystem` cannot rename across directories. */
 async function moveContent(from: string, to: string): Promise<void> {
-  for (const name of await readdir(from)) {
+  for (const name of await nodeFileSystem.list(from)) {
     if (name !== IDENTITY) {
       await rename(join(from, name), join(to, name));
     }
   }
   await nodeFileSystem.syncDirectory(to);
   await rename(join(from, IDENTITY), join(to, IDENTITY));
-  await remove(from);
-}
-
-function remove(path: string): Promise<void> {
-  return rm(path, { recursive: true, force: true });
+  await removeTree(nodeFileSystem, from);
 }
 
 async function fill(

@@ -1,8 +1,12 @@
-import { rm } from "node:fs/promises";
-import { join, dirname } from "node:path";
-import { settled, unlessMissing } from "@dt/codec/internal";
+import { join } from "node:path";
 import type { DataDirectory, FileSystem } from "@dt/raft-log-file";
-import { backgroundOf } from "@dt/raft-log-file/internal";
+import {
+  backgroundOf,
+  readText,
+  removeIfThere,
+  removeTree,
+  writeText,
+} from "@dt/raft-log-file/internal";
 import * as z from "zod";
 import { checkGroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -76,17 +80,17 @@ export class GroupRecords {
   }
 
   async remove(groupId: number): Promise<void> {
-    await removeText(this.#fileSystem, this.#file(groupId));
+    await removeIfThere(this.#fileSystem, this.#file(groupId));
     await this.#fileSystem.syncDirectory(join(this.#data.path, String(groupId)));
   }
 
   /** Like `remove`, but also deletes the term and vote. The rename keeps a crash from leaving a part of them. */
   async purge(groupId: number): Promise<void> {
     const path = join(this.#data.path, String(groupId));
-    await rm(path + PURGED, { recursive: true, force: true });
+    await removeTree(this.#fileSystem, path + PURGED);
     await this.#fileSystem.rename(path, path + PURGED);
     await this.#fileSystem.syncDirectory(this.#data.path);
-    await rm(path + PURGED, { recursive: true, force: true });
+    await removeTree(this.#fileSystem, path + PURGED);
   }
 
   async readOne(groupId: number): Promise<GroupRecord | null> {
@@ -107,49 +111,4 @@ function parse(groupId: number, text: string): GroupRecord | null {
   } catch {
     return null;
   }
-}
-
-/** Reads a small text file. Returns null if it does not exist. */
-async function readText(fileSystem: FileSystem, path: string): Promise<string | null> {
-  const file = await unlessMissing(() => fileSystem.open(path, "read"));
-  if (file === null) {
-    return null;
-  }
-  try {
-    const bytes = Buffer.alloc(await file.size());
-    let at = 0;
-    while (at < bytes.length) {
-      const read = await settled<number>((done) => file.read(bytes, at, bytes.length, at, done));
-      if (read === 0) {
-        break;
-      }
-      at += read;
-    }
-    return bytes.toString("utf8", 0, at);
-  } finally {
-    await file.close();
-  }
-}
-
-/** Replaces a text file atomically. The new text is durable when the promise resolves. */
-async function writeText(fileSystem: FileSystem, path: string, text: string): Promise<void> {
-  const temporary = `${path}.tmp`;
-  await removeText(fileSystem, temporary);
-  const file = await fileSystem.open(temporary, "create");
-  try {
-    const bytes = Buffer.from(text);
-    for (let at = 0; at < bytes.length;) {
-      at += await settled<number>((done) => file.write(bytes, at, bytes.length, at, done));
-    }
-    await settled((done) => file.sync(done));
-  } finally {
-    await file.close();
-  }
-  await fileSystem.rename(temporary, path);
-  await fileSystem.syncDirectory(dirname(path));
-}
-
-/** Does nothing if the file does not exist. */
-async function removeText(fileSystem: FileSystem, path: string): Promise<void> {
-  await unlessMissing(() => fileSystem.remove(path));
 }

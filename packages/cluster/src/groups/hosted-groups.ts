@@ -224,7 +224,7 @@ export class HostedGroups {
 
   /** Deletes the files that a kind has left for an earlier replica of the group. */
   removeFiles(groupId: number): Promise<void> {
-    return removeReplicaDirectories(this.#data.path, groupId);
+    return removeReplicaDirectories(this.#data, groupId);
   }
 
   /** Stops a group if it is running, and deletes its data. Idempotent. */

@@ -1,8 +1,7 @@
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync } from "node:fs";
-import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { nodeFileSystem } from "@dt/raft-log-file";
-import { backgroundOf } from "@dt/raft-log-file/internal";
+import { nodeFileSystem, type DataDirectory, type FileSystem } from "@dt/raft-log-file";
+import { backgroundOf, removeTree } from "@dt/raft-log-file/internal";
 
 /** The folder in a group's directory that holds the files of its kind. */
 export const STATE_FOLDER = "state";
@@ -26,11 +25,21 @@ export function makeReplicaDirectory(path: string): void {
 }
 
 /** Durably deletes the directories of all incarnations of a group. Idempotent. */
-export async function removeReplicaDirectories(dataDir: string, groupId: number): Promise<void> {
-  const path = join(dataDir, String(groupId), STATE_FOLDER);
+export async function removeReplicaDirectories(
+  data: DataDirectory,
+  groupId: number,
+): Promise<void> {
+  const path = join(data.path, String(groupId), STATE_FOLDER);
+  await removeDurably(data.fileSystem, path);
+  // A kind opens its files by path, so they are local even if the node's file system is not.
   if (existsSync(path)) {
-    await rm(path, { recursive: true, force: true });
-    await backgroundOf(nodeFileSystem).syncDirectory(dirname(path));
+    await removeDurably(nodeFileSystem, path);
+  }
+}
+
+async function removeDurably(fileSystem: FileSystem, path: string): Promise<void> {
+  if (await removeTree(fileSystem, path)) {
+    await backgroundOf(fileSystem).syncDirectory(dirname(path));
   }
 }
 

@@ -1,8 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KvStateMachine } from "@dt/kv";
 import type { Member, RaftGroup, RaftServer, Logger } from "@dt/raft";
+import type { FileSystem } from "@dt/raft-log-file";
+import { removeIfThere, withFile, writeFrom } from "@dt/raft-log-file/internal";
 import { askNodes } from "../admin/node-reports.ts";
 import { DiskSpace, type Space } from "./disk-space.ts";
 import type { NodeClient } from "./node-client.ts";
@@ -44,11 +45,12 @@ export class DiskGuard {
     raft: Pick<RaftServer, "groups" | "nodeId">,
     client: Pick<NodeClient, "raft">,
     logger: Logger,
+    fileSystem?: FileSystem,
   ) {
     this.#raft = raft;
     this.#client = client;
     this.#logger = logger;
-    this.#disk = new DiskSpace(path);
+    this.#disk = new DiskSpace(path, fileSystem);
     this.#file = join(path, RESERVE_FILE);
     this.#timer = setInterval(() => {
       this.#checking ??= this.#check().finally(() => {
@@ -83,8 +85,11 @@ export class DiskGuard {
   }
 
   async #update({ freeBytes, sizeBytes }: Space): Promise<void> {
+    const { fileSystem } = this.#disk;
     if (this.#heldBytes < 0) {
-      this.#heldBytes = await sizeOf(this.#file);
+      this.#heldBytes = await withFile(fileSystem, this.#file, (file) => file.size()).catch(
+        () => 0,
+      );
     }
     const left = Math.min(sizeBytes * SHARE, MAX_LEFT_BYTES);
     const held = Math.floor(Math.min(sizeBytes * SHARE, MAX_HELD_BYTES));
@@ -93,10 +98,17 @@ export class DiskGuard {
     this.#isLow = freeBytes < left + (isHeld ? 0 : held);
     if (isHeld && freeBytes < held / 4) {
       this.#heldBytes = 0;
-      await rm(this.#file, { force: true });
+      await removeIfThere(fileSystem, this.#file);
     } else if (!isHeld && freeBytes > left + 2 * held) {
       // Random bytes, so that the file system cannot compress the file.
-      await writeFile(this.#file, Buffer.alloc(held, randomBytes(RANDOM_BYTES)));
+      const bytes = Buffer.alloc(held, randomBytes(RANDOM_BYTES));
+      await removeIfThere(fileSystem, this.#file);
+      await withFile(
+        fileSystem,
+        this.#file,
+        (file) => writeFrom(file, bytes, 0, held, 0),
+        "create",
+      );
       this.#heldBytes = held;
     }
     if (this.#isLow) {
@@ -153,13 +165,5 @@ export class DiskGuard {
       group.stopped === null &&
       group.status().role === "leader"
     );
-  }
-}
-
-async function sizeOf(file: string): Promise<number> {
-  try {
-    return (await stat(file)).size;
-  } catch {
-    return 0;
   }
 }

@@ -1,5 +1,5 @@
-import { statfs } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { nodeFileSystem, type FileSystem } from "@dt/raft-log-file";
 
 export interface Space {
   readonly freeBytes: number;
@@ -10,11 +10,14 @@ const TIMEOUT_MS = 1000;
 
 /** Reads the free and total space of the file system that contains a directory. */
 export class DiskSpace {
+  /** The file system that is measured: the local one, unless the given one reports its space. */
+  readonly fileSystem: FileSystem;
   readonly #path: string;
   /** One read at a time, because a read that hangs occupies a thread that the logs need. */
   #reading: Promise<Space | null> | null = null;
 
-  constructor(path: string) {
+  constructor(path: string, fileSystem?: FileSystem) {
+    this.fileSystem = fileSystem?.diskSpace === undefined ? nodeFileSystem : fileSystem;
     this.#path = path;
   }
 
@@ -34,8 +37,7 @@ export class DiskSpace {
 
   async #read(): Promise<Space | null> {
     try {
-      const { bsize, bavail, blocks } = await statfs(this.#path);
-      return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+      return (await this.fileSystem.diskSpace?.(this.#path)) ?? null;
     } catch {
       // A missing value is enough here, because the raft logs report disk errors.
       return null;

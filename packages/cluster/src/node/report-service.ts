@@ -1,5 +1,6 @@
 import { messageOf } from "@dt/codec/internal";
 import { asServiceError, RaftError, type GroupStatus, type Logger } from "@dt/raft";
+import type { DataDirectory } from "@dt/raft-log-file";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
 import { REPORT_COMMANDS } from "../commands.ts";
 import type { ReplicaCheck } from "../consistency/replica-check.ts";
@@ -34,7 +35,7 @@ interface ReportSources {
   readonly isAclUnchanged: (index: number) => Promise<boolean>;
   readonly ports: readonly string[];
   /** The data directory, and its abandoned nodes at the start. */
-  readonly directory: string;
+  readonly directory: DataDirectory;
   readonly abandoned: readonly number[];
   readonly logger: Logger;
 }
@@ -95,7 +96,7 @@ export function addReportService(
     takeOver: async ({ groupId }: TakeOverRequest) => {
       const others = (await takeOver(reconciler, groupId)).filter((id) => id !== nodeId);
       abandoned = [...new Set([...abandoned, ...others])];
-      await addAbandoned(directory, abandoned).catch((err: unknown) =>
+      await addAbandoned(directory.path, abandoned, directory.fileSystem).catch((err: unknown) =>
         logger.warn({ err }, "cannot store the abandoned nodes"),
       );
       return {};

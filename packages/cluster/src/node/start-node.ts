@@ -10,7 +10,7 @@ import {
   type Member,
   type RaftError,
 } from "@dt/raft";
-import { DataDirectory, nodeFileSystem, resolveFileLogOptions } from "@dt/raft-log-file";
+import { DataDirectory, resolveFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
 import { AclAge } from "../acl/acl-age.ts";
 import { confirmAcl, isAclUnchanged } from "../acl/acl-changes.ts";
@@ -98,7 +98,7 @@ export async function startNode<S = undefined>(
   const recoveryProblem = await startStep(
     ExitCode.dataDirectory,
     "cannot use the data directory",
-    () => (recovery === undefined ? "" : applyStaged(dataDir, members, recovery)),
+    () => (recovery === undefined ? "" : applyStaged(dataDir, members, recovery, deps.fileSystem)),
   );
   if (recoveryProblem !== "") {
     settings.logger.error({ detail: recoveryProblem }, "cannot plan the staged recovery");
@@ -189,7 +189,6 @@ function resolve(options: NodeOptions<unknown>) {
 class NodeHost {
   readonly node: StartingNode;
   readonly #settings: Settings;
-  readonly #deps: NodeDeps;
   readonly #space: DiskGuard;
   readonly #members = new MemberWatch();
   #reconciler: GroupReconciler | null = null;
@@ -240,8 +239,13 @@ class NodeHost {
     const denials = new DenialLog(loggerFor("audit"));
     addDigestService(raft.rpc.commands, raft);
     this.#settings = settings;
-    this.#deps = deps;
-    this.#space = new DiskGuard(directory.path, raft, client, loggerFor("disk"));
+    this.#space = new DiskGuard(
+      directory.path,
+      raft,
+      client,
+      loggerFor("disk"),
+      directory.fileSystem,
+    );
     this.node = {
       raft,
       directory,
@@ -268,10 +272,12 @@ class NodeHost {
     const { identity, labels, storage, security, kinds, logger, onFailed } = this.#settings;
     const { nodeId, members } = identity;
     const space = this.#space;
-    const abandoned = await readAbandoned(directory.path).catch((err: unknown) => {
-      logger.warn({ err }, "cannot read the abandoned nodes");
-      return [];
-    });
+    const abandoned = await readAbandoned(directory.path, directory.fileSystem).catch(
+      (err: unknown) => {
+        logger.warn({ err }, "cannot read the abandoned nodes");
+        return [];
+      },
+    );
     const stateMachine = new KvStateMachine();
     const snapshots = directory.snapshots(CONFIG_GROUP_ID);
     const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
@@ -335,7 +341,7 @@ class NodeHost {
     const reconciler = new GroupReconciler({
       nodeId,
       source,
-      records: new GroupRecords(directory, this.#deps.fileSystem ?? nodeFileSystem),
+      records: new GroupRecords(directory, directory.fileSystem),
       hosted: this.#hosted,
       logger: groupsLogger,
     });
@@ -381,7 +387,7 @@ class NodeHost {
       underReplicated,
       isAclUnchanged: (index) => isAclUnchanged(group, log, index),
       ports: this.#settings.ports,
-      directory: directory.path,
+      directory,
       abandoned,
       logger,
     });
@@ -395,7 +401,7 @@ class NodeHost {
         source,
         security,
         isAudited: retentionMs > 0,
-        dataDir: directory.path,
+        directory,
         problem: recoveryProblem,
         restart: () => {
           logger.warn({}, "restarting to apply a cluster recovery");

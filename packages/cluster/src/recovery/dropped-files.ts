@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { copyFile, link, mkdir, open, readdir, rename } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
+import { nodeFileSystem } from "@dt/raft-log-file";
 
 /** `link` takes no space. It suits only a file that is removed or replaced and never written again. */
 export type SaveMethod = "copy" | "link" | "skip";
@@ -29,8 +30,8 @@ export class DroppedFiles {
           copyFile(join(from, file), to, constants.COPYFILE_FICLONE);
         // Not every file system has hard links.
         await (method === "link" ? link(join(from, file), to).catch(copy) : copy());
-        await sync(to);
-        await sync(dirname(to));
+        await syncWithMetadata(to);
+        await nodeFileSystem.syncDirectory(dirname(to));
       }
     }
   }
@@ -39,8 +40,8 @@ export class DroppedFiles {
   async move(groupId: number): Promise<void> {
     await this.#makeDirectory(this.#path);
     await rename(join(this.#dataDirectory, String(groupId)), join(this.#path, String(groupId)));
-    await sync(this.#path);
-    await sync(this.#dataDirectory);
+    await nodeFileSystem.syncDirectory(this.#path);
+    await nodeFileSystem.syncDirectory(this.#dataDirectory);
   }
 
   /** Null if nothing was saved. */
@@ -52,17 +53,14 @@ export class DroppedFiles {
     this.#isUsed = true;
     if ((await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined) {
       for (let made = path; made !== this.#dataDirectory; made = dirname(made)) {
-        await sync(dirname(made));
+        await nodeFileSystem.syncDirectory(dirname(made));
       }
     }
   }
 }
 
-async function sync(path: string): Promise<void> {
-  const file = await open(path, "r");
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+/** A full fsync, because a new hard link changes only metadata. */
+async function syncWithMetadata(path: string): Promise<void> {
+  await using file = await open(path, "r");
+  await file.sync();
 }

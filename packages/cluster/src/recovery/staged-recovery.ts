@@ -1,12 +1,11 @@
 // A running node cannot rewrite its logs. It stores its part of a cluster recovery, restarts, and applies that part before it
 // opens any group.
 import { randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { errorCodeOf, messageOf, unlessMissing } from "@dt/codec/internal";
+import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import type { Member } from "@dt/raft";
-import { nodeFileSystem } from "@dt/raft-log-file";
+import { nodeFileSystem, type DataDirectory, type FileSystem } from "@dt/raft-log-file";
+import { readText, writeText } from "@dt/raft-log-file/internal";
 import * as z from "zod";
 import { auditKey, type AuditRecord } from "../audit/audit-record.ts";
 import { argumentError } from "../errors.ts";
@@ -47,11 +46,8 @@ export function parsePart(value: unknown): RecoveryPart | null {
   return PART.safeParse(value).data ?? null;
 }
 
-export async function stageRecovery(dataDir: string, staged: Staged): Promise<void> {
-  const file = join(dataDir, NAME);
-  await writeFile(`${file}.tmp`, JSON.stringify({ ...staged, process: PROCESS }), { flush: true });
-  await rename(`${file}.tmp`, file);
-  await nodeFileSystem.syncDirectory(dataDir);
+export function stageRecovery({ path, fileSystem }: DataDirectory, staged: Staged): Promise<void> {
+  return writeText(fileSystem, join(path, NAME), JSON.stringify({ ...staged, process: PROCESS }));
 }
 
 /**
@@ -62,17 +58,19 @@ export async function applyStaged(
   dataDir: string,
   start: readonly Member[],
   options: OfflineOptions,
+  fileSystem: FileSystem = nodeFileSystem,
 ): Promise<string> {
   const started = join(dataDir, STARTED_NAME);
-  const file = existsSync(started) ? started : join(dataDir, NAME);
-  const text = await unlessMissing(() => readFile(file, "utf8"));
+  const startedText = await readText(fileSystem, started);
+  const file = startedText === null ? join(dataDir, NAME) : started;
+  const text = startedText ?? (await readText(fileSystem, file));
   if (text === null) {
     return "";
   }
   const staged = JSON.parse(text) as Staged & { readonly process: string };
   if (file !== started && staged.process !== PROCESS) {
     // The majority may have returned and acknowledged writes since the confirmation.
-    await rm(file);
+    await fileSystem.remove(file);
     return "the node was interrupted before it changed anything; run dt cluster recover again if the majority is still lost";
   }
   const plan = await planPart(dataDir, staged, { ...options, start }).catch((error: unknown) =>
@@ -80,12 +78,12 @@ export async function applyStaged(
     errorCodeOf(error) === "DT_LOG_IN_USE" ? Promise.reject(error) : messageOf(error),
   );
   if (typeof plan !== "string") {
-    await rename(file, started);
-    await nodeFileSystem.syncDirectory(dataDir);
+    await fileSystem.rename(file, started);
+    await fileSystem.syncDirectory(dataDir);
     await applyRecovery(plan);
   }
-  await rm(typeof plan === "string" ? file : started);
-  await nodeFileSystem.syncDirectory(dataDir);
+  await fileSystem.remove(typeof plan === "string" ? file : started);
+  await fileSystem.syncDirectory(dataDir);
   return typeof plan === "string" ? plan : "";
 }
 

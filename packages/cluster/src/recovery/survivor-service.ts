@@ -1,4 +1,5 @@
 import type { Configuration, Member, RaftClient, RaftGroup, RaftServer } from "@dt/raft";
+import type { DataDirectory } from "@dt/raft-log-file";
 import { asyncHandler, ServiceError, Status, type RpcClient } from "@dt/rpc";
 import { connectWithin } from "../admin/node-reports.ts";
 import { callerOf } from "../audit/audit-trail.ts";
@@ -46,7 +47,7 @@ interface SurvivorParts {
   readonly source: MetadataSource;
   readonly security: ClusterSecurity;
   readonly isAudited: boolean;
-  readonly dataDir: string;
+  readonly directory: DataDirectory;
   readonly problem: string;
   readonly restart: () => void;
 }
@@ -80,7 +81,7 @@ export function addSurvivorService(parts: SurvivorParts): void {
       isStaging = true;
       const caller = parts.isAudited ? callerOf(peer, () => false) : null;
       // A write that fails may still have staged the part, which must not wait for a later start.
-      await stageRecovery(parts.dataDir, { ...part, caller }).finally(() =>
+      await stageRecovery(parts.directory, { ...part, caller }).finally(() =>
         setImmediate(parts.restart),
       );
     }

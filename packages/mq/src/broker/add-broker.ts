@@ -31,7 +31,7 @@ export function addBroker(node: OpenNode): Broker {
   const { maxEntryBytes } = node.groupOptions(PARTITION_OPTIONS);
   const topics = new LocalTopics(node.configState, maxEntryBytes);
   const logger = node.loggerFor("topics");
-  const reserve = new SpaceReserve(node.directory.path, logger);
+  const reserve = new SpaceReserve(node.directory, logger);
   const partitions = new PartitionHost(
     () => !reserve.isTouched,
     () => reserve.spareBytes,
@@ -69,7 +69,8 @@ export function addBroker(node: OpenNode): Broker {
         (guard.isCurrent(request, false) &&
           guard.allowsTopic(request.connection.peer, "read", topics.nameOf(groupId))),
       log: () => log,
-      diskBytes: () => diskUsage(join(node.directory.path, String(groupId))),
+      diskBytes: () =>
+        diskUsage(join(node.directory.path, String(groupId)), node.directory.fileSystem),
       rollLog: () => log?.roll(),
       onError: (error) =>
         logger.warn(

@@ -1,4 +1,5 @@
 // Hot path: per batch of messages. No closures, and one promise per check.
+import type { OpenNode } from "@dt/cluster";
 import { DiskSpace } from "@dt/cluster/internal";
 import type { Logger } from "@dt/raft";
 import { reservedBytes } from "./reserved-bytes.ts";
@@ -20,9 +21,8 @@ export class SpaceReserve {
   #isTouched = false;
   #spareBytes: number | undefined;
 
-  /** `directory` is the node's data directory. */
-  constructor(directory: string, logger: Logger) {
-    this.#disk = new DiskSpace(directory);
+  constructor({ path, fileSystem }: OpenNode["directory"], logger: Logger) {
+    this.#disk = new DiskSpace(path, fileSystem);
     this.#logger = logger;
   }
 

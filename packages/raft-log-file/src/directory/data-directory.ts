@@ -65,8 +65,9 @@ export class DataDirectory {
   readonly path: string;
   /** The store ids of the other members. Pass it as the `stores` option of a `RaftServer`. */
   readonly peers: PeerRegistry;
+  /** The file system that the directory was opened on. @internal */
+  readonly fileSystem: FileSystem;
   readonly #own: OwnIdentity;
-  readonly #fileSystem: FileSystem;
   readonly #lock: { release(): Promise<void> };
   readonly #journal: SharedJournal;
   readonly #heardFiles: HeardCommitFiles;
@@ -88,7 +89,7 @@ export class DataDirectory {
     this.path = path;
     this.#own = own;
     this.peers = peers;
-    this.#fileSystem = fileSystem;
+    this.fileSystem = fileSystem;
     this.#lock = lock;
     this.recovered = recovered;
     this.#journal = journal;
@@ -163,7 +164,7 @@ export class DataDirectory {
    * Opens no log. Rejects with the system error.
    */
   groups(): Promise<number[]> {
-    return storedGroups(this.#fileSystem, this.path);
+    return storedGroups(this.fileSystem, this.path);
   }
 
   /**
@@ -188,7 +189,7 @@ export class DataDirectory {
     };
     const heardFiles = this.#heardFiles;
     const location = { directory, groupId, storeId, heardFiles, isFree, onRemoved };
-    const log = new DirectoryLog(location, options, this.#fileSystem, this.#journal, this.peers);
+    const log = new DirectoryLog(location, options, this.fileSystem, this.#journal, this.peers);
     this.#logs.set(groupId, log);
     return log;
   }
@@ -204,7 +205,7 @@ export class DataDirectory {
       throw new LogError({ code: "DT_LOG_IN_USE", directory, pid: process.pid });
     }
     const { storeId } = this.identity;
-    const store = new FileSnapshotStore({ directory, groupId, storeId }, options, this.#fileSystem);
+    const store = new FileSnapshotStore({ directory, groupId, storeId }, options, this.fileSystem);
     this.#snapshots.set(groupId, store);
     return store;
   }

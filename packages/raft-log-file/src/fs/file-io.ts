@@ -1,5 +1,5 @@
-import { join } from "node:path";
-import { settled, unlessMissing } from "@dt/codec/internal";
+import { basename, dirname, join } from "node:path";
+import { errorCodeOf, settled, unlessMissing } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile } from "./file-system.ts";
 import { failIo } from "../log-error.ts";
 
@@ -152,6 +152,16 @@ export async function readSmallFile(fileSystem: FileSystem, path: string): Promi
   });
 }
 
+/** Reads a small text file. Returns null if it is missing. Rejects with the system error. */
+export async function readText(fileSystem: FileSystem, path: string): Promise<string | null> {
+  return (await unlessMissing(() => withFile(fileSystem, path, readToEnd)))?.toString() ?? null;
+}
+
+/** Replaces a text file atomically and durably. */
+export function writeText(fileSystem: FileSystem, path: string, text: string): Promise<void> {
+  return writeSmallFile(fileSystem, dirname(path), basename(path), Buffer.from(text));
+}
+
 /** Opens a file for the duration of `use`. */
 export async function withFile<T>(
   fileSystem: FileSystem,
@@ -193,6 +203,26 @@ export async function closeAll(steps: readonly (() => Promise<void>)[]): Promise
 
 export async function removeIfThere(fileSystem: FileSystem, path: string): Promise<void> {
   await unlessMissing(() => fileSystem.remove(path));
+}
+
+/** Like `rm -rf`: it removes a symbolic link and not its target. Returns whether the path existed. */
+export async function removeTree(fileSystem: FileSystem, path: string): Promise<boolean> {
+  try {
+    return (await unlessMissing(() => fileSystem.remove(path))) !== null;
+  } catch (error) {
+    // `list` follows links, and EPERM can mean a directory or a protected link. Only a directory is "not empty".
+    await fileSystem.removeDirectory(path).catch(async (failure: unknown) => {
+      const code = errorCodeOf(failure);
+      if (code !== "ENOTEMPTY" && code !== "EEXIST") {
+        throw code === "ENOTDIR" ? error : failure;
+      }
+      for (const name of await fileSystem.list(path)) {
+        await removeTree(fileSystem, join(path, name));
+      }
+      await fileSystem.removeDirectory(path);
+    });
+    return true;
+  }
 }
 
 export function isZero(bytes: Buffer): boolean {

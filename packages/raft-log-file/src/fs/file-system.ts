@@ -52,4 +52,8 @@ export interface FileSystem {
   syncDirectory(path: string): Promise<void>;
   /** The free space available to this directory. Optional: this package calls it only on the local file system. */
   freeBytes?(path: string): Promise<number>;
+  /** The free and total space of the disk with this directory. Without it, a node measures and reserves space on the local file system. */
+  diskSpace?(path: string): Promise<{ readonly freeBytes: number; readonly sizeBytes: number }>;
+  /** The space that a file or directory takes, like `du`, or 0 if it is missing. Without it, a node measures the local file system. */
+  diskUsage?(path: string): Promise<number>;
 }

@@ -1,8 +1,9 @@
 // Hot path: per flush. Uses callbacks, because a promise per call adds an eighth to a third to the latency.
 import * as fs from "node:fs";
 import { constants } from "node:fs";
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { errorCodeOf, settled } from "@dt/codec/internal";
+import { errorCodeOf, settled, unlessMissing } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./file-system.ts";
 import { isOutOfFiles } from "../log-error.ts";
 import { runInBackground, watchThreadPool } from "./thread-pool.ts";
@@ -41,10 +42,9 @@ export const nodeFileSystem: FileSystem = {
   remove: (path) => fs.promises.unlink(path),
   removeDirectory: (path) => fs.promises.rmdir(path),
 
-  async freeBytes(path) {
-    const { bavail, bsize } = await fs.promises.statfs(path);
-    return bavail * bsize;
-  },
+  freeBytes: async (path) => (await diskSpace(path)).freeBytes,
+  diskSpace,
+  diskUsage,
 
   syncDirectory: (path) => syncDirectory(path, false),
 };
@@ -58,6 +58,26 @@ export async function syncDirectory(path: string, isBackground: boolean): Promis
   } finally {
     await directory.close();
   }
+}
+
+async function diskSpace(path: string): Promise<{ freeBytes: number; sizeBytes: number }> {
+  const { bsize, bavail, blocks } = await fs.promises.statfs(path);
+  return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+}
+
+const BLOCK_BYTES = 512;
+
+/** Files that disappear meanwhile count as 0. */
+async function diskUsage(path: string): Promise<number> {
+  const found = await unlessMissing(() => fs.promises.lstat(path));
+  const names =
+    found?.isDirectory() === true ? await unlessMissing(() => fs.promises.readdir(path)) : null;
+  let bytes = (found?.blocks ?? 0) * BLOCK_BYTES;
+  // One at a time, because log writes share the thread pool.
+  for (const name of names ?? []) {
+    bytes += await diskUsage(join(path, name));
+  }
+  return bytes;
 }
 
 const FILES_RETRY_MS = 100;
