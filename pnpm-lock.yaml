@@ -911,6 +911,30 @@ importers:
         specifier: workspace:^
         version: link:../packages/raft
     devDependencies:
+      '@dt/cli':
+        specifier: workspace:^
+        version: link:../apps/cli
+      '@dt/cluster':
+        specifier: workspace:^
+        version: link:../packages/cluster
+      '@dt/codec':
+        specifier: workspace:^
+        version: link:../packages/codec
+      '@dt/kv':
+        specifier: workspace:^
+        version: link:../packages/kv
+      '@dt/mq':
+        specifier: workspace:^
+        version: link:../packages/mq
+      '@dt/raft-log-file':
+        specifier: workspace:^
+        version: link:../packages/raft-log-file
+      '@dt/rpc':
+        specifier: workspace:^
+        version: link:../packages/rpc
+      '@dt/server':
+        specifier: workspace:^
+        version: link:../apps/server
       '@dt/service':
         specifier: workspace:^
         version: link:../packages/service
@@ -938,6 +962,9 @@ importers:
       hono:
         specifier: 5.0.6
         version: 5.0.6
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
       kubernetes-types:
         specifier: 1.30.0
         version: 1.30.0
@@ -959,6 +986,9 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
 packages:
 

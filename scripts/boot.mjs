@@ -46,6 +46,10 @@ const tests =
 const commands = {
   start: (args) => [build, step("start", "dt", "dev", "--nodes", "3", ...args)],
   build: () => [build],
+  simulate: (args) => [
+    build,
+    step("simulate", "node", "tools/dist/src/cluster-sim/main.js", ...args),
+  ],
   release: () => [build, step("release", "node", "scripts/release/main.mjs")],
   vendor: (args) => [build, step("vendor", "node", "scripts/vendor.mjs", ...args)],
   // Arguments go to turbo: more tasks, or a filter. The layer check needs @dt/tools with any filter.

@@ -116,6 +116,7 @@ export const TIERS = {
   stress: [
     "packages/rpc/test/fuzz/fuzz.memory",
     "apps/server/test/robustness/",
+    "tools/test/cluster-sim/",
     "tools/test/exam",
     "packages/service/test/simulate-deploys",
     "apps/server/test/e2e/queue-bounds",

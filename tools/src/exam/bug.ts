@@ -1,13 +1,5 @@
 import type { Focus } from "@dt/raft/testing";
-
-/** A text replacement in the built code. */
-export interface Patch {
-  /** Relative to the package's `dist/src`. */
-  readonly file: string;
-  /** Must occur exactly once in the file. */
-  readonly find: string;
-  readonly replace: string;
-}
+import type { Patch } from "./patch.ts";
 
 /** A known Raft bug, expressed as patches to the built code of this implementation. */
 export interface HistoricalBug {

@@ -1,17 +1,9 @@
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type * as Testing from "@dt/raft/testing";
-import type { Patch } from "./bug.ts";
+import { applyPatch, type Patch } from "./patch.ts";
 
 /** The root of the built package, which contains `dist/testing/index.js`. */
 const PACKAGE = fileURLToPath(new URL("../../", import.meta.resolve("@dt/raft/testing")));
@@ -50,18 +42,9 @@ export class PatchedCopy {
     }
     symlinkSync(join(PACKAGE, "node_modules"), join(this.#directory, "node_modules"));
     writeFileSync(join(this.#directory, "package.json"), '{ "type": "module" }\n');
-    for (const { file, find, replace } of patches) {
-      const path = join(this.#directory, "dist/src", file);
-      mkdirSync(dirname(path), { recursive: true });
-      const text = readFileSync(path, "utf8");
-      const count = text.split(find).length - 1;
-      if (count !== 1) {
-        throw new Error(`expected 1 match in ${file}, but found ${count}: ${find}`);
-      }
-      writeFileSync(
-        path,
-        text.replace(find, () => replace),
-      );
+    for (const patch of patches) {
+      const path = join(this.#directory, "dist/src", patch.file);
+      writeFileSync(path, applyPatch(readFileSync(path, "utf8"), patch));
     }
   }
 }

@@ -1,4 +1,5 @@
-import type { HistoricalBug, Patch } from "./bug.ts";
+import type { HistoricalBug } from "./bug.ts";
+import type { Patch } from "./patch.ts";
 
 /** Bugs in groups of two replicas and a witness. */
 export const WITNESS_BUGS: readonly HistoricalBug[] = [

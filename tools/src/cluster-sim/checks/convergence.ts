@@ -1,0 +1,133 @@
+import type { GroupRow } from "@dt/cluster";
+import type { Cluster } from "../cluster/cluster.ts";
+import { groupsOn, type Group } from "../cluster/groups.ts";
+import { DATA_DIR } from "../cluster/machine.ts";
+import { Violation } from "../runtime/world.ts";
+
+/** Longer than the longest backoff of the reconciler. */
+const SETTLE_MS = 90_000;
+const CLEANUP_MS = 10_000;
+
+/** Waits until the faults have ended, all machines form one cluster, and every replica has caught up. Otherwise it ends the run. */
+export async function settle(cluster: Cluster): Promise<void> {
+  const { world } = cluster;
+  await cluster.untilHealed();
+  /** By group and term, the index that all replicas must apply. */
+  const targets = new Map<string, number>();
+  const problems = await world.waitFor(SETTLE_MS, () => {
+    const groups = groupsOn(cluster.machines);
+    const ofNodes = membershipProblems(cluster, groups[0]);
+    ofNodes.push(...Array.from(cluster.faults, ({ name }) => name));
+    return ofNodes.length > 0
+      ? ofNodes
+      : groups.flatMap((group) =>
+          problemsOf(group, targets).map((text) => `${nameOf(group)} ${text}`),
+        );
+  });
+  if (problems.length > 0) {
+    throw new Violation("convergence", problems.slice(0, 4).join("; "));
+  }
+}
+
+export function nameOf({ groupId, subject }: Group): string {
+  return `group ${groupId} (${subject})`;
+}
+
+function membershipProblems({ machines }: Cluster, { replicas, leader }: Group): string[] {
+  const leaders = replicas.filter(({ role }) => role === "leader");
+  if (leaders.length > 1) {
+    return [`${leaders.map(({ machine }) => machine.name).join(" and ")} lead separate clusters`];
+  }
+  const ids = leader?.configuration.members.map(({ nodeId }) => nodeId);
+  return [
+    ...machines.flatMap(({ name, nodeId, raft }) => {
+      if (raft === null) {
+        return `${name} ${nodeId === 0 ? "never got an id" : "does not start"}`;
+      }
+      return ids?.includes(nodeId) === false ? `${name} is not a member` : [];
+    }),
+    ...(ids ?? [])
+      .filter((id) => !machines.some(({ nodeId }) => nodeId === id))
+      .map((id) => `node ${id} is still a member`),
+  ];
+}
+
+function problemsOf(
+  { groupId, entry, leader, replicas, voters, hasWitness }: Group,
+  targets: Map<string, number>,
+): string[] {
+  if (leader === undefined) {
+    return ["has no leader"];
+  }
+  const { term, lastIndex, configuration, degradedMs } = leader;
+  const target = Math.max(targets.get(`${groupId}/${term}`) ?? lastIndex, configuration.index);
+  targets.set(`${groupId}/${term}`, target);
+  const wanted = entry?.members ?? configuration.members.map(({ nodeId }) => nodeId);
+  const isMoving =
+    entry !== null &&
+    (voters.length !== wanted.length || !wanted.every((id) => voters.includes(id)));
+  return [
+    isMoving && `has voters ${voters.join()} instead of ${wanted.join()}`,
+    configuration.nextVoters.length > 0 && "has a joint configuration",
+    hasWitness !== (entry?.witness !== undefined) && "has not changed its witness",
+    degradedMs > 0 && voters.length > 1 && "is degraded",
+    ...wanted.map((id) => {
+      const replica = replicas.find(({ nodeId }) => nodeId === id);
+      if (replica === undefined || replica.isIncomplete) {
+        return `${replica === undefined ? "does not run" : "is incomplete"} on node ${id}`;
+      }
+      return (replica.term !== term || replica.appliedIndex < target) && `lags on node ${id}`;
+    }),
+  ].filter((text) => text !== false);
+}
+
+/** Checks a settled cluster: its replica counts, its files, and its report of itself. */
+export async function checkAtRest(cluster: Cluster): Promise<void> {
+  const { world } = cluster;
+  await world.waitFor(CLEANUP_MS, () => [...missingReplicas(cluster), ...leftovers(cluster)]);
+  missingReplicas(cluster).forEach((text) => world.fail("replicas", text));
+  for (const some of Map.groupBy(leftovers(cluster), (text) => text.includes("deleted")).values()) {
+    world.fail("leftover", ...some);
+  }
+  const rows = JSON.parse((await cluster.complete("cluster groups -o json")).stdout) as GroupRow[];
+  world.fail(
+    "replicas",
+    ...rows.flatMap(({ groupId, lacksRecord }) =>
+      lacksRecord ? `group ${groupId} has no witness record` : [],
+    ),
+  );
+  const { differences } = JSON.parse((await cluster.complete("cluster status -o json")).stdout) as {
+    differences: object[];
+  };
+  world.fail("divergence", ...differences.map((each) => JSON.stringify(each)));
+}
+
+export function missingReplicas({ machines }: Cluster): string[] {
+  return groupsOn(machines).flatMap((group) => {
+    const { replicas = 0, members = [], founders = [], witness } = group.entry ?? {};
+    if (members.length < Math.min(replicas, machines.length)) {
+      return `${nameOf(group)} has ${members.length} of ${replicas} replicas${founders.length <= members.length ? " since its creation" : ""}`;
+    }
+    return replicas === 2 && members.length === 2 && machines.length > 2 && witness === undefined
+      ? `${nameOf(group)} has no witness`
+      : [];
+  });
+}
+
+function leftovers({ machines }: Cluster): string[] {
+  const groups = groupsOn(machines);
+  return machines.flatMap(({ name, nodeId, disk }) =>
+    [...disk.directory(DATA_DIR).names.keys()].flatMap((folder) => {
+      const group = groups.find(({ groupId }) => String(groupId) === folder);
+      const isNeeded =
+        !/^\d/u.test(folder) || group === groups[0] || group?.voters.includes(nodeId) === true;
+      // A removed group keeps its term and vote.
+      const hasData =
+        !isNeeded &&
+        disk.filesIn(`${DATA_DIR}/${folder}`).some((path) => /\.log$|\/snapshots?\//u.test(path));
+      return hasData
+        ? `${name} keeps the files of ${group === undefined ? "deleted" : "moved"} group ${folder}`
+        : [];
+    }),
+  );
+}

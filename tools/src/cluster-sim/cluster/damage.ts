@@ -1,0 +1,35 @@
+import type { SimRandom } from "@dt/raft/testing";
+import { MARK } from "../workloads/application.ts";
+import type { Cluster } from "./cluster.ts";
+import { inject } from "./faults.ts";
+import { groupsOn } from "./groups.ts";
+import { DATA_DIR } from "./machine.ts";
+
+/** Corrupts a value in a log or a snapshot, or makes it unreadable. Two other replicas are intact, so nothing may be lost. */
+export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: boolean): void {
+  const files = groupsOn(cluster.machines)
+    .flatMap(({ voters, replicas }) => (voters.length < 3 ? [] : replicas))
+    .flatMap(({ machine, groupId }) =>
+      machine.disk
+        .filesIn(`${DATA_DIR}/${groupId}`)
+        .map((path) => ({ machine, path, file: machine.disk.file(path) })),
+    )
+    .filter(({ file }) => file.content().includes(MARK));
+  if (files.length === 0) {
+    return;
+  }
+  const { machine, path, file } = random.pick(files);
+  const content = Buffer.from(file.content());
+  const position = content.indexOf(MARK, random.int(0, content.lastIndexOf(MARK)));
+  cluster.world.tell(
+    `fault: ${isUnreadable ? "bad-sector" : "corruption"} of ${machine.name} at byte ${position} of ${path}`,
+  );
+  if (isUnreadable) {
+    machine.disk.badSectors.set(file.number, position);
+  } else {
+    file.replace(content.fill(0, position, position + MARK.length));
+  }
+  if (random.chance(0.5)) {
+    inject(cluster, "stop", [machine])();
+  }
+}

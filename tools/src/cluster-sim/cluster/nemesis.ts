@@ -1,0 +1,108 @@
+import type { SimRandom } from "@dt/raft/testing";
+import { checkDuringFault } from "../checks/liveness.ts";
+import { KILLED } from "../runtime/sim-process.ts";
+import type { Application } from "../workloads/application.ts";
+import { AIM_MS, type Cluster } from "./cluster.ts";
+import { inject, type FaultName } from "./faults.ts";
+import { groupsOn } from "./groups.ts";
+import { Machine } from "./machine.ts";
+
+export function sample<T>(random: SimRandom, items: readonly T[], count: number): T[] {
+  const left = [...items];
+  return items.slice(0, count).flatMap(() => left.splice(random.int(0, left.length - 1), 1));
+}
+
+/** Decides when and where faults happen. */
+export class Nemesis {
+  readonly #cluster: Cluster;
+  readonly #names: readonly FaultName[];
+  readonly #random: SimRandom;
+
+  constructor(cluster: Cluster, names: readonly FaultName[]) {
+    this.#cluster = cluster;
+    this.#names = names;
+    this.#random = cluster.world.random("nemesis");
+  }
+
+  /** Runs a procedure with faults before it or right after some of its steps. Procedures are too short for random times. */
+  async aimAt(procedure: () => Promise<unknown>): Promise<void> {
+    const cluster = this.#cluster;
+    const random = this.#random;
+    const drawStep = (): number => random.int(1, random.pick([10, 40, 150]));
+    let [steps, faults] = [drawStep(), random.pick([0, 1, 1, 2, 3])];
+    if (random.chance(0.25) && cluster.machines.length > 0) {
+      this.#strike(this.#victims(1), 25_000);
+    }
+    cluster.onStep = (host) => {
+      if (--steps === 0 && faults-- > 0) {
+        steps = drawStep();
+        cluster.world.after(random.between(0, random.pick([1, AIM_MS])), () => {
+          if (host instanceof Machine) {
+            this.#strike(random.chance(0.7) ? [host] : this.#victims());
+          } else if (random.chance(0.3)) {
+            cluster.command?.exit(KILLED);
+          } else {
+            this.#strike(this.#victims());
+          }
+        });
+      }
+    };
+    await procedure();
+    cluster.onStep = null;
+  }
+
+  /** Several short faults that overlap. */
+  async burst(): Promise<void> {
+    for (let count = this.#random.int(2, 6); count > 0; count--) {
+      this.#strike(this.#victims());
+      await this.#cluster.world.sleep(this.#random.between(0, this.#random.pick([200, 4000])));
+    }
+  }
+
+  /** One fault that lasts until the rest of the cluster has proved that it serves. */
+  async outage(app: Application): Promise<void> {
+    const cluster = this.#cluster;
+    const random = this.#random;
+    // A partition rejects sends while any of its replicas has a full disk.
+    const names = this.#names.filter((name) => name !== "full-disk");
+    const groups = groupsOn(cluster.machines);
+    const victims = this.#victims(random.pick([1, 1, 1, 2]));
+    const heal = inject(cluster, names.length > 0 ? random.pick(names) : "kill", victims);
+    if (random.chance(0.3)) {
+      // The others must also be able to connect anew.
+      await cluster.world.sleep(random.between(0, 15_000));
+      inject(cluster, "kill", this.#victims(1))();
+    }
+    await checkDuringFault(app, groups, victims);
+    heal();
+  }
+
+  #strike(
+    victims: readonly Machine[],
+    longestMs: number = this.#random.pick([1000, 5000, 15_000]),
+  ): void {
+    if (this.#names.length > 0) {
+      const name = this.#random.pick(this.#names);
+      // The manual covers one wrong clock among three.
+      const isCovered =
+        name !== "clock" ||
+        (victims.length === 1 &&
+          this.#cluster.machines.length > 2 &&
+          this.#cluster.faults.size === 0);
+      this.#cluster.world.after(
+        this.#random.between(50, longestMs),
+        inject(this.#cluster, isCovered ? name : "reset", victims),
+      );
+    }
+  }
+
+  /** Prefers leaders. */
+  #victims(count: number = this.#random.pick([1, 1, 1, 1, 2, 7])): Machine[] {
+    const { machines } = this.#cluster;
+    const groups = groupsOn(machines);
+    const { leader } = this.#random.pick([groups[0], this.#random.pick(groups)]);
+    return count === 1 && leader !== undefined && this.#random.chance(0.6)
+      ? [leader.machine]
+      : sample(this.#random, machines, count);
+  }
+}

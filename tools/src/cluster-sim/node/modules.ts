@@ -1,0 +1,64 @@
+import real from "node:process";
+import zlib from "node:zlib";
+import { running } from "../runtime/context.ts";
+import { CRYPTO, onThreadPool } from "./crypto.ts";
+import { FS, FS_PROMISES } from "./files.ts";
+import { PROCESS } from "./globals.ts";
+import { lookup } from "./names.ts";
+import { NET } from "./sockets.ts";
+import { PERFORMANCE, TIMER_PROMISES, TIMERS } from "./time.ts";
+
+const compressors = Object.entries(zlib).filter(([name]) => name.endsWith("Sync"));
+
+const MODELS: Readonly<Record<string, object>> = {
+  crypto: CRYPTO,
+  dns: { lookup },
+  fs: FS,
+  "fs/promises": FS_PROMISES,
+  net: NET,
+  os: {
+    hostname: () => running?.host.name ?? "",
+    networkInterfaces: () => ({}),
+    tmpdir: () => "/tmp",
+    totalmem: () => 2 ** 33,
+    userInfo: () => ({ username: "operator" }),
+  },
+  perf_hooks: { performance: PERFORMANCE },
+  process: PROCESS,
+  timers: TIMERS,
+  "timers/promises": TIMER_PROMISES,
+  v8: { getHeapStatistics: () => ({ heap_size_limit: 2 ** 32 }) },
+  zlib: {
+    crc32: zlib.crc32,
+    ...Object.fromEntries(compressors),
+    ...Object.fromEntries(
+      compressors.map(([name, work]) => [
+        name.replace("Sync", ""),
+        onThreadPool(work as () => Buffer),
+      ]),
+    ),
+  },
+};
+
+/** The replacement for one of Node's modules. A function without a model fails the run, even if its caller catches the error. */
+export function modelOf(name: string): object {
+  const model: Record<string, unknown> = {};
+  for (const [key, { value, enumerable }] of Object.entries(
+    Object.getOwnPropertyDescriptors(real.getBuiltinModule(`node:${name}`) ?? {}),
+  )) {
+    if (key === "promises") {
+      model[key] = modelOf(`${name}/promises`);
+    } else if (enumerable === true) {
+      model[key] =
+        typeof value === "function" || value === undefined ? missing(`${name}.${key}`) : value;
+    }
+  }
+  return { ...model, ...MODELS[name] };
+}
+
+function missing(name: string): () => never {
+  return function () {
+    running?.world.fail("not-simulated", name);
+    throw new Error(`${name} is not simulated`);
+  };
+}

@@ -1,0 +1,30 @@
+import type { LookupFunction } from "node:net";
+import { current, systemError } from "../runtime/context.ts";
+
+/** libuv gives half of its thread pool to lookups. */
+const THREADS = 2;
+
+/** `dns.lookup`. A slow lookup occupies a thread, so later ones can wait for it. */
+export const lookup: LookupFunction = (name, options, done) => {
+  const process = current();
+  const {
+    world: { network },
+    lookups,
+  } = process;
+  const begin = (): void => {
+    const host = network.hosts.find((each) => each.name === name || each.address === name);
+    const { delayMs, error } = host?.lookup ?? { delayMs: 0 };
+    process.after(delayMs + network.latencyMs(), () => {
+      lookups.splice(lookups.indexOf(begin), 1);
+      lookups[THREADS - 1]?.();
+      if (host === undefined || error !== undefined) {
+        done(systemError(error ?? "ENOTFOUND", name), []);
+      } else {
+        done(null, options.all === true ? [{ address: host.address, family: 4 }] : host.address, 4);
+      }
+    });
+  };
+  if (lookups.push(begin) <= THREADS) {
+    begin();
+  }
+};

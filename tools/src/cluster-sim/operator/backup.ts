@@ -1,0 +1,73 @@
+// The procedures of docs/operations/backup.md.
+import { settle } from "../checks/convergence.ts";
+import { CLUSTER_ID, type Cluster } from "../cluster/cluster.ts";
+import { DATA_DIR } from "../cluster/machine.ts";
+import { Disk } from "../runtime/disk.ts";
+import { balance } from "./nodes.ts";
+
+export interface Backup {
+  readonly file: string;
+  /** The file has every write that was acknowledged before this time. */
+  readonly startMs: number;
+}
+
+/** With `isOffline`, it stops the nodes and reads copies of their directories. */
+export async function saveBackup(cluster: Cluster, isOffline: boolean): Promise<Backup> {
+  const { world, terminal, machines } = cluster;
+  const file = `/tmp/backup-${world.nextId()}`;
+  const flags: string[] = [];
+  if (isOffline) {
+    await Promise.all(machines.map((machine) => machine.stop()));
+    for (const { name, disk } of machines) {
+      disk
+        .filesIn(DATA_DIR)
+        .forEach((path) =>
+          terminal.disk.install(`${file}-${name}${path}`, disk.file(path).content()),
+        );
+      flags.push(`--data ${file}-${name}${DATA_DIR}`);
+    }
+  }
+  const startMs = world.nowMs;
+  await cluster.complete(
+    `backup save ${file} --messages all ${flags.join(" ")}`,
+    /already exists/u,
+  );
+  const { state } = JSON.parse(
+    (await cluster.complete(`backup verify ${file} -o json`)).stdout,
+  ) as { state: string };
+  if (state !== "good") {
+    world.fail("honesty", `dt backup save succeeded, but the file is ${state}`);
+  }
+  machines.forEach((machine) => machine.start());
+  return { file, startMs };
+}
+
+/** Replaces all disks. The addresses stay, so that clients continue. */
+export async function restoreBackup(cluster: Cluster, { file, startMs }: Backup): Promise<void> {
+  const { world, terminal, machines, losses } = cluster;
+  await Promise.all(machines.map((machine) => machine.stop()));
+  await cluster.untilHealed();
+  losses.permit(null, startMs);
+  losses.end(world.nowMs);
+  if (cluster.layout.hasPods) {
+    machines.forEach((machine, at) => (machine.nodeId = at + 1));
+  }
+  cluster.initialMembers = [...machines];
+  let flags = `--data ${DATA_DIR} --cluster ${CLUSTER_ID} --members ${machines.map(({ member }) => member).join()} -o json`;
+  for (const machine of machines) {
+    machine.disk = new Disk(world);
+    machine.disk.install(file, terminal.disk.file(file).content());
+    const { stdout } = await cluster.complete(
+      `backup restore ${file} --node ${machine.nodeId} ${flags}`,
+      undefined,
+      machine,
+    );
+    flags +=
+      machine === machines[0]
+        ? ` --history ${(JSON.parse(stdout) as { history: string }).history}`
+        : "";
+  }
+  machines.forEach((machine) => cluster.start(machine));
+  await settle(cluster);
+  await balance(cluster);
+}

@@ -1,0 +1,122 @@
+// The procedures of docs/operations/cluster.md, deploy.md and upgrade.md. Each checks that a successful command has done its job.
+import { KNOWN_LEVEL } from "@dt/raft";
+import type { SimRandom } from "@dt/raft/testing";
+import { missingReplicas, nameOf, settle } from "../checks/convergence.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { groupsOn, replicasOn } from "../cluster/groups.ts";
+import type { Machine } from "../cluster/machine.ts";
+import { sample } from "../cluster/nemesis.ts";
+
+/** Starts the nodes in any order. */
+export async function install(cluster: Cluster, random: SimRandom): Promise<void> {
+  const { nodes, observers, hasPods, isSecured } = cluster.layout;
+  await cluster.createUsers();
+  const voters = Array.from({ length: nodes - observers }, () => cluster.addMachine());
+  cluster.initialMembers = hasPods ? voters.slice(0, 3) : voters;
+  for (const machine of sample(random, voters, voters.length)) {
+    cluster.start(machine);
+    await cluster.world.sleep(random.between(0, random.pick([20, 1500])));
+  }
+  await settle(cluster);
+  for (let count = 0; count < observers; count++) {
+    await addNode(cluster, true);
+  }
+  const grants = [
+    "grant app write",
+    'grant app write "" --topic',
+    "user scram:app --add app",
+    "enable",
+  ];
+  for (const line of isSecured ? grants : []) {
+    await cluster.complete(`auth ${line}`);
+  }
+}
+
+export async function addNode(cluster: Cluster, isObserver: boolean): Promise<void> {
+  const machine = cluster.addMachine();
+  cluster.start(machine);
+  if (!cluster.layout.hasPods) {
+    await cluster.complete(`cluster add ${machine.member} ${isObserver ? "--observer" : ""}`);
+  }
+  await settle(cluster);
+}
+
+export async function removeNode(cluster: Cluster, machine: Machine): Promise<void> {
+  const { nodeId } = machine;
+  await cluster.complete(`cluster remove ${nodeId} --yes`, /not a member/u);
+  await decommission(cluster, machine, nodeId);
+  if (machine.nodeId !== nodeId) {
+    // The pod restarted before the scale-down, and may have rejoined.
+    cluster.machines.push(machine);
+    cluster.start(machine);
+    await settle(cluster);
+    await removeNode(cluster, machine);
+  }
+}
+
+/** The old node can be up or down. */
+export async function replaceNode(cluster: Cluster, machine: Machine): Promise<void> {
+  const successor = cluster.addMachine();
+  cluster.start(successor);
+  await cluster.complete(`cluster replace ${machine.nodeId} ${successor.member} --yes`);
+  await decommission(cluster, machine, machine.nodeId);
+}
+
+async function decommission(cluster: Cluster, machine: Machine, nodeId: number): Promise<void> {
+  const { world, machines } = cluster;
+  cluster.retire([machine]);
+  const remaining = groupsOn(machines).filter(
+    ({ leader, voters }) => leader !== undefined && voters.includes(nodeId),
+  );
+  world.fail(
+    "honesty",
+    ...remaining.map((group) => `${machine.name} was removed, but votes in ${nameOf(group)}`),
+  );
+  await machine.stop();
+}
+
+export async function balance(cluster: Cluster): Promise<void> {
+  await cluster.complete("cluster balance");
+  await settle(cluster);
+  cluster.world.fail(
+    "honesty",
+    ...missingReplicas(cluster).map((text) => `dt cluster balance succeeded, but ${text}`),
+  );
+}
+
+export async function restartNode(cluster: Cluster, machine: Machine): Promise<void> {
+  const leaderships = (): string[] =>
+    groupsOn(cluster.machines)
+      .filter(({ leader, voters }) => leader?.machine === machine && voters.length > 1)
+      .map((group) => `${nameOf(group)} in term ${group.leader?.term}`);
+  const before = leaderships();
+  await cluster.complete(`cluster drain ${machine.nodeId} --yes`);
+  const kept = leaderships().filter((text) => before.includes(text));
+  cluster.world.fail(
+    "honesty",
+    ...kept.map((text) => `dt cluster drain succeeded, but ${machine.name} still leads ${text}`),
+  );
+  await machine.stop();
+  cluster.start(machine);
+  await settle(cluster);
+}
+
+/** Removes `raft.maxLevel` in a rolling restart. */
+export async function raiseLevel(cluster: Cluster): Promise<void> {
+  if (cluster.maxLevel === undefined) {
+    return;
+  }
+  cluster.maxLevel = undefined;
+  for (const machine of cluster.machines) {
+    await restartNode(cluster, machine);
+  }
+  const lower = await cluster.world.waitFor(30_000, () =>
+    replicasOn(cluster.machines)
+      .filter(({ level }) => level < KNOWN_LEVEL)
+      .map(
+        ({ groupId, level, machine }) =>
+          `group ${groupId} stays at level ${level} on ${machine.name}`,
+      ),
+  );
+  cluster.world.fail("convergence", ...lower);
+}

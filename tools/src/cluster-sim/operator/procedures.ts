@@ -1,0 +1,82 @@
+import type { SimRandom } from "@dt/raft/testing";
+import { settle } from "../checks/convergence.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { groupsOn } from "../cluster/groups.ts";
+import { sample } from "../cluster/nemesis.ts";
+import { restoreBackup, saveBackup } from "./backup.ts";
+import { drawReplicas, recreateTopic, recreateTree, resize } from "./groups.ts";
+import { addNode, balance, raiseLevel, removeNode, replaceNode, restartNode } from "./nodes.ts";
+import { loseMachines, recover } from "./recovery.ts";
+
+type Steps = () => Promise<unknown>;
+
+/** Looks at a settled cluster, and returns the steps at which faults are aimed. False if the procedure does not apply. */
+type Procedure = (cluster: Cluster, random: SimRandom) => Steps | false | Promise<Steps | false>;
+
+const MAX_NODES = 7;
+
+/** What the operator of a random run does. */
+export const PROCEDURES = {
+  topic: (cluster, random) => async () => {
+    for (let count = random.int(1, 2); count > 0; count--) {
+      await recreateTopic(cluster, "scratch", random);
+    }
+  },
+  tree: (cluster, random) => cluster.machines.length > 2 && (() => recreateTree(cluster, random)),
+  resize(cluster, random) {
+    const [, ...groups] = groupsOn(cluster.machines);
+    return (
+      groups.length > 0 &&
+      (() => resize(cluster, random.pick(groups), drawReplicas(cluster, random)))
+    );
+  },
+  add: (cluster, random) =>
+    cluster.machines.length < MAX_NODES &&
+    (() => addNode(cluster, cluster.machines.length > 2 && random.chance(0.4))),
+  remove(cluster, random) {
+    const { machines, layout, initialMembers } = cluster;
+    const [{ voters }] = groupsOn(machines);
+    const spare = machines.filter((each) =>
+      layout.hasPods
+        ? !initialMembers.includes(each)
+        : voters.length > 3 || !voters.includes(each.nodeId),
+    );
+    return spare.length > 0 && (() => removeNode(cluster, random.pick(spare)));
+  },
+  replace: (cluster, random) =>
+    !cluster.layout.hasPods &&
+    cluster.machines.length > 2 &&
+    (() => replaceNode(cluster, random.pick(cluster.machines))),
+  balance: (cluster) => () => balance(cluster),
+  drain: (cluster, random) => () => restartNode(cluster, random.pick(cluster.machines)),
+  zones: (cluster, random) =>
+    cluster.layout.zones > 0 &&
+    (() =>
+      cluster.complete(
+        `cluster set-leader-zones ${cluster.zoneOf(random.pick(cluster.machines))}`,
+      )),
+  level: (cluster) => cluster.maxLevel !== undefined && (() => raiseLevel(cluster)),
+  backup: (cluster) => () => saveBackup(cluster, false),
+  async restore(cluster, random) {
+    // Running clients follow a new history only at the current level.
+    await raiseLevel(cluster);
+    return async () => {
+      const backup = await saveBackup(cluster, random.chance(0.3));
+      await settle(cluster);
+      await cluster.world.sleep(random.int(0, 4000));
+      await restoreBackup(cluster, backup);
+    };
+  },
+  async recover(cluster, random) {
+    const { machines } = cluster;
+    if (machines.length === 1) {
+      return false;
+    }
+    await raiseLevel(cluster);
+    // Neighbors often fail together.
+    const count = random.int(1, Math.min(machines.length - 1, 1 + (machines.length >> 1)));
+    const lost = random.chance(0.3) ? machines.slice(0, count) : sample(random, machines, count);
+    const disaster = await loseMachines(cluster, lost, random.pick([0, 1000, 5000]));
+    return () => recover(cluster, disaster, random);
+  },
+} satisfies Record<string, Procedure>;

@@ -1,0 +1,211 @@
+// Nodes are lost for good, and the operator follows docs/operations/recovery.md.
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import type { SimRandom } from "@dt/raft/testing";
+import { settle } from "../checks/convergence.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { CommandResult } from "../cluster/command.ts";
+import { inject } from "../cluster/faults.ts";
+import { groupsOn, hasQuorum, replicasOn, type Group } from "../cluster/groups.ts";
+import { DATA_DIR, type Machine } from "../cluster/machine.ts";
+import { Disk } from "../runtime/disk.ts";
+import { addNode, balance, replaceNode } from "./nodes.ts";
+
+const SAMPLE_MS = 200;
+
+export interface Disaster {
+  readonly lost: readonly Machine[];
+  /** The groups before the loss. */
+  readonly groups: readonly [Group, ...Group[]];
+  /** Permits the loss of a group's entries after `index`. */
+  accept(groupId: number, index: number): void;
+  /** Gives the lost machines their power back. */
+  repower(): void;
+}
+
+/** Isolates machines for `isolatedMs`, so that only they have the last writes, and then cuts their power. */
+export async function loseMachines(
+  cluster: Cluster,
+  lost: readonly Machine[],
+  isolatedMs: number,
+): Promise<Disaster> {
+  const { world, machines } = cluster;
+  const startMs = world.nowMs;
+  await settle(cluster);
+  const groups = groupsOn(machines);
+  const heal = inject(cluster, "partition", lost);
+  const samples = [{ timeMs: world.nowMs, replicas: replicasOn(machines) }];
+  while (samples.length * SAMPLE_MS < isolatedMs) {
+    await world.sleep(SAMPLE_MS);
+    samples.push({ timeMs: world.nowMs, replicas: replicasOn(machines) });
+  }
+  world.tell(`lost for good: ${lost.map(({ name }) => name).join()}`);
+  const returns = lost.map((machine) => machine.takeDown("power"));
+  cluster.retire(lost);
+  heal();
+  return {
+    lost,
+    groups,
+    accept(groupId, index) {
+      const kept = samples.findLast(({ replicas }) =>
+        replicas.every((each) => each.groupId !== groupId || each.commitIndex <= index),
+      );
+      cluster.losses.permit(
+        groups.find((each) => each.groupId === groupId)?.subject ?? "",
+        index === 0 ? 0 : (kept?.timeMs ?? startMs),
+      );
+    },
+    repower: () => returns.forEach((each) => each()),
+  };
+}
+
+/** Chooses the procedure as the manual's table does, and restores the number of nodes. */
+export async function recover(
+  cluster: Cluster,
+  disaster: Disaster,
+  random: SimRandom,
+): Promise<void> {
+  const { world, machines, layout } = cluster;
+  const { lost, groups } = disaster;
+  const broken = groups.filter((group) => !hasQuorum(group, groups[0], machines));
+  await world.sleep(8000);
+  if (broken.length === 0) {
+    await takeOver(cluster, disaster);
+  } else if (broken.includes(groups[0]) && random.chance(0.75)) {
+    await recoverOnline(cluster, disaster);
+  } else {
+    await recoverOffline(cluster, disaster);
+  }
+  cluster.losses.end(world.nowMs);
+  if (broken.length > 0) {
+    await settle(cluster);
+    // Clients meet the new history meanwhile.
+    await world.sleep(10_000);
+  }
+  const keepsDisks = broken.length > 0 && random.chance(0.6);
+  lost.forEach((machine) =>
+    Object.assign(machine, keepsDisks ? { mayExitUntilMs: Infinity } : { disk: new Disk(world) }),
+  );
+  if (layout.hasPods || keepsDisks) {
+    world.tell(`the lost machines return with ${keepsDisks ? "their" : "empty"} disks`);
+    disaster.repower();
+  }
+  for (const machine of lost) {
+    if (layout.hasPods) {
+      cluster.machines.push(machine);
+    } else {
+      await (broken.length === 0 ? replaceNode(cluster, machine) : addNode(cluster, false));
+      await machine.stop();
+    }
+  }
+  await settle(cluster);
+  await balance(cluster);
+}
+
+async function takeOver(cluster: Cluster, disaster: Disaster): Promise<void> {
+  const { world } = cluster;
+  const pairs = disaster.groups.filter(({ hasWitness }) => hasWitness);
+  const isBehind = ({ groupId }: Group): boolean =>
+    replicasOn(cluster.machines).some(
+      (each) => each.groupId === groupId && each.witnessFault === "behind",
+    );
+  const isLed = ({ groupId }: Group): boolean =>
+    replicasOn(cluster.machines).some((each) => each.groupId === groupId && each.role === "leader");
+  await world.waitFor(60_000, () =>
+    pairs.filter((pair) => !isLed(pair) && !isBehind(pair)).map(({ subject }) => subject),
+  );
+  for (const { groupId } of pairs.filter(isBehind)) {
+    const attempt = async (): Promise<CommandResult> => {
+      const result = await cluster.dt(`cluster take-over ${groupId} --yes`);
+      for (const [, index] of result.stderr.matchAll(/every entry up to (\d+)/gu)) {
+        disaster.accept(groupId, Number(index));
+      }
+      return result;
+    };
+    await cluster.retry("cluster take-over", attempt, /has a leader/u);
+  }
+}
+
+/** The groups that a printed plan changes, with the last entry that each keeps. */
+function rowsOf(plan: string): { groupId: number; index: number; term: number }[] {
+  return Array.from(
+    plan.matchAll(/^(\d+) .*?(?:after entry (\d+)(?: of term (\d+))?|STARTS EMPTY)/gmu),
+    ([, id, index = 0, term = 0]) => ({
+      groupId: Number(id),
+      index: Number(index),
+      term: Number(term),
+    }),
+  );
+}
+
+function sentenceIn(plan: string): string {
+  return /--confirm "(.*?)"/u.exec(plan)?.[1] ?? "";
+}
+
+async function recoverOnline(cluster: Cluster, disaster: Disaster): Promise<void> {
+  const attempt = async (): Promise<CommandResult> => {
+    const plan = await cluster.dt("cluster recover");
+    const sentence = sentenceIn(plan.stderr);
+    // The operator waits for a survivor that is down, instead of abandoning it.
+    if (
+      sentence === "" ||
+      /stays unavailable/u.test(plan.stderr) ||
+      cluster.machines.some(({ nodeId }) => new RegExp(`node ${nodeId}\\b`, "u").test(sentence))
+    ) {
+      return plan;
+    }
+    const result = await cluster.dt(`cluster recover --confirm "${sentence}"`);
+    rowsOf(result.stderr).forEach(({ groupId, index }) => disaster.accept(groupId, index));
+    return result;
+  };
+  await cluster.retry("cluster recover", attempt, /a majority is reachable/u);
+}
+
+async function recoverOffline(cluster: Cluster, disaster: Disaster): Promise<void> {
+  const { world, machines, initialMembers, layout } = cluster;
+  await Promise.all(machines.map((machine) => machine.stop()));
+  await cluster.untilHealed();
+  const base = [
+    `log recover ${DATA_DIR}`,
+    ...machines.map(({ member }) => `--keep ${member}`),
+    ...initialMembers.map(
+      ({ member, endpoint }, at) => `--start ${layout.hasPods ? `${at + 1}=${endpoint}` : member}`,
+    ),
+  ].join(" ");
+  const rows = [];
+  for (const machine of machines) {
+    rows.push(
+      ...rowsOf((await cluster.dt(base, machine)).stdout).map((row) => ({ ...row, machine })),
+    );
+  }
+  /** By group, the survivor with the newest log. */
+  const newest = new Map(
+    rows
+      .filter(({ index }) => index > 0)
+      .toSorted((a, b) => a.term - b.term || a.index - b.index)
+      .map((row) => [row.groupId, row.machine]),
+  );
+  const first = newest.get(CONFIG_GROUP_ID) ?? (machines[0] as Machine);
+  const order = [first, ...machines.filter((machine) => machine !== first)];
+  for (const machine of order) {
+    const flags = [...newest].flatMap(([id, owner]) => {
+      if (machine === first) {
+        return owner === first ? [] : `--except ${id}`;
+      }
+      return owner === machine ? `--group ${id}` : [];
+    });
+    if (machine === first || flags.length > 0) {
+      const line = `${base} ${flags.join(" ")}`;
+      const { stdout } = await cluster.dt(line, machine);
+      rowsOf(stdout).forEach(({ groupId, index }) => disaster.accept(groupId, index));
+      await cluster.complete(`${line} --confirm "${sentenceIn(stdout)}"`, undefined, machine);
+    }
+  }
+  cluster.losses.end(world.nowMs);
+  for (const machine of order) {
+    // A replica of the config group that has applied a discarded write exits once.
+    machine.mayExitUntilMs = world.nowMs + 60_000;
+    cluster.start(machine);
+    await world.sleep(1000);
+  }
+  await cluster.complete("cluster renew-witnesses");
+}

@@ -1,0 +1,64 @@
+import { KNOWN_LEVEL } from "@dt/raft";
+import { settle } from "./checks/convergence.ts";
+import { Cluster } from "./cluster/cluster.ts";
+import { damageDisk } from "./cluster/damage.ts";
+import { FAULTS } from "./cluster/faults.ts";
+import { drawLayout } from "./cluster/layout.ts";
+import { Nemesis, sample } from "./cluster/nemesis.ts";
+import { install } from "./operator/nodes.ts";
+import { PROCEDURES } from "./operator/procedures.ts";
+import { Violation, type World } from "./runtime/world.ts";
+import { requireService, underLoad, WORKLOADS } from "./workloads/workloads.ts";
+
+const EPISODES = 5;
+/** Whether each makes reads fail. */
+const DAMAGES = { corruption: false, "bad-sector": true };
+
+/** Plays the story of the world's seed. The names in `focus` replace the seed's choice of their kind. */
+export async function randomRun(world: World, focus: readonly string[]): Promise<void> {
+  const all = [FAULTS, DAMAGES, PROCEDURES, WORKLOADS].flatMap((table) => Object.keys(table));
+  if (!focus.every((name) => all.includes(name))) {
+    throw new Violation("usage", `--focus takes some of ${all.join()}`);
+  }
+  const random = world.random("run");
+  const choose = <T extends object>(table: T, count: number): (keyof T & string)[] => {
+    const names = Object.keys(table) as (keyof T & string)[];
+    const drawn: readonly string[] = sample(random, names, count);
+    const wanted = names.some((name) => focus.includes(name)) ? focus : drawn;
+    return names.filter((name) => wanted.includes(name));
+  };
+  const faults = choose(FAULTS, random.int(1, 6));
+  const procedures = choose(PROCEDURES, random.int(2, 5));
+  const workloads = choose(WORKLOADS, random.int(2, 4));
+  // Damage to the only surviving copy would be a real loss.
+  const [damage] = choose(DAMAGES, Number(!procedures.includes("recover") && random.chance(0.25)));
+  const damagedEpisode = random.int(1, EPISODES - 1);
+
+  const cluster = new Cluster(world, drawLayout(random));
+  const nemesis = new Nemesis(cluster, faults);
+  cluster.maxLevel = procedures.includes("level") ? KNOWN_LEVEL - 1 : undefined;
+  world.tell(`${JSON.stringify(cluster.layout)} with ${workloads.join()}`);
+  await (random.chance(0.3)
+    ? nemesis.aimAt(() => install(cluster, random))
+    : install(cluster, random));
+  await settle(cluster);
+
+  await underLoad(cluster, workloads, async (app) => {
+    for (let episode = 0; episode < EPISODES; episode++) {
+      if (damage !== undefined && episode === damagedEpisode) {
+        damageDisk(cluster, random, DAMAGES[damage]);
+        await settle(cluster);
+      }
+      const steps =
+        random.chance(0.7) && (await PROCEDURES[random.pick(procedures)](cluster, random));
+      if (steps !== false) {
+        await nemesis.aimAt(steps);
+      } else if (random.chance(0.5)) {
+        await nemesis.outage(app);
+      } else {
+        await nemesis.burst();
+      }
+      await requireService(app);
+    }
+  });
+}

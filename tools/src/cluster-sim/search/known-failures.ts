@@ -1,0 +1,89 @@
+import type { Failure } from "../runtime/world.ts";
+import type { RunResult } from "./simulator.ts";
+
+/** A fault of the product, and how the simulation finds it. */
+export interface Finding {
+  readonly id: string;
+  /** Matches `check: detail`. */
+  readonly failure: RegExp;
+  /** Matches the story, if other faults can cause the same failure. */
+  readonly story?: RegExp;
+  /** A search with this focus finds the fault soon after this seed, also after the code has changed. */
+  readonly focus: readonly string[];
+  readonly seed: number;
+}
+
+/** Faults that are not fixed yet. They do not fail a run. After a fix, move the entry to `MUTATIONS`. */
+export const KNOWN_FAILURES: readonly Finding[] = [
+  {
+    id: "moved-replica-frees-no-space",
+    failure: /^leftover: \S+ keeps the files of moved/u,
+    focus: ["resize"],
+    seed: 1,
+  },
+  {
+    id: "topic-created-in-restart-lacks-replica",
+    failure: /^replicas: .* since its creation/u,
+    focus: ["topic", "kill"],
+    seed: 1,
+  },
+  {
+    id: "drain-succeeds-without-draining",
+    failure: /^honesty: dt cluster drain succeeded/u,
+    focus: ["drain", "kill"],
+    seed: 1,
+  },
+  {
+    id: "fourth-pod-waits-forever",
+    failure: /^convergence: dt-[4-7] never got an id/u,
+    focus: [],
+    seed: 1,
+  },
+  {
+    id: "returning-pods-found-an-empty-cluster",
+    failure: /^convergence: .* lead separate clusters/u,
+    story: /"hasPods":true.*machines return/su,
+    focus: ["recover"],
+    seed: 1,
+  },
+  {
+    id: "leader-that-cannot-replicate-stays",
+    failure: /^liveness: unavailable during mtu/u,
+    focus: ["mtu"],
+    seed: 1,
+  },
+  {
+    id: "dead-name-blocks-healthy-members",
+    failure: /^liveness: unavailable during dead-name/u,
+    focus: ["dead-name"],
+    seed: 1,
+  },
+  {
+    id: "job-discarded-without-running",
+    failure:
+      /^jobs: (one-attempt job \S+ was acknowledged but never finished(; )?)+(and \d+ more)?$/u,
+    focus: ["jobs", "power"],
+    seed: 1,
+  },
+  {
+    id: "lost-coordinator-skips-the-backlog",
+    failure: /^messages: group-from-latest skipped/u,
+    story: /will start empty/u,
+    focus: ["messages", "recover"],
+    seed: 1,
+  },
+];
+
+export function explains(
+  { failure, story }: Finding,
+  { check, detail }: Failure,
+  result: RunResult,
+): boolean {
+  return failure.test(`${check}: ${detail}`) && (story?.test(result.story.join("\n")) ?? true);
+}
+
+export function newFailures(result: RunResult): Failure[] {
+  return result.failures.filter(
+    (failure) => !KNOWN_FAILURES.some((known) => explains(known, failure, result)),
+  );
+}

@@ -1,0 +1,42 @@
+// The process behind a `Simulator`. The product must load after `simulateNode`.
+import process from "node:process";
+import { simulateNode } from "../runtime/loader.ts";
+import type { Scenarios } from "../scenario.ts";
+import { startCoverage } from "./coverage.ts";
+import type { RunRequest, RunResult, SimulatorOptions } from "./simulator.ts";
+
+const { patches = [], coverage } = JSON.parse(process.argv[2] ?? "{}") as SimulatorOptions;
+const takeCoverage = coverage === undefined ? null : await startCoverage(coverage);
+simulateNode(patches);
+const { World } = await import("../runtime/world.ts");
+const { randomRun } = await import("../random-run.ts");
+const { exposeServers } = await import("../cluster/machine.ts");
+exposeServers();
+
+async function run({
+  seed,
+  focus = [],
+  isVerbose = false,
+  scenario,
+}: RunRequest): Promise<RunResult> {
+  const script =
+    scenario === undefined
+      ? randomRun
+      : ((await import(scenario[0])) as { SCENARIOS: Scenarios }).SCENARIOS[scenario[1]];
+  if (script === undefined) {
+    throw new Error(`unknown scenario: ${scenario?.join(" ")}`);
+  }
+  const world = new World(seed, isVerbose);
+  const abort = (error: unknown): void => world.abort(error);
+  process.on("uncaughtException", abort);
+  await world.play(() => script(world, focus));
+  process.off("uncaughtException", abort);
+  const { failures, story, digest, nowMs } = world;
+  return { failures, story, digest, virtualMs: nowMs, lines: await takeCoverage?.() };
+}
+
+process.on(
+  "message",
+  (request: RunRequest) => void run(request).then((result) => process.send?.(result)),
+);
+process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));

@@ -1,0 +1,109 @@
+import { connect } from "@dt/mq";
+import { checkQueueHistory } from "../../queue-histories/check-queue-history.ts";
+import type { GiveEvent, QueueEvent, ReadEvent } from "../../queue-histories/queue-event.ts";
+import { COORDINATOR } from "../cluster/groups.ts";
+import type { Application, Call } from "./application.ts";
+
+const READ_MS = 60_000;
+const FINAL_READER = "a new consumer";
+
+interface Position {
+  readonly partition: number;
+  readonly offset: number;
+}
+
+/** What the producers and readers of a topic have observed. Every reader must get every stored message. */
+export class TopicHistory {
+  readonly #app: Application;
+  readonly #topic: string;
+  readonly #sends = new Map<string, Call<Position> & { producer: string }>();
+  readonly #steps: (ReadEvent | GiveEvent)[] = [];
+  /** By consumer or group, the values that it has read. */
+  readonly #readers = new Map<string, Set<string>>();
+
+  constructor(app: Application, topic: string) {
+    this.#app = app;
+    this.#topic = topic;
+  }
+
+  onSent(producer: string, value: string, call: Call<Position>): void {
+    // A failed send may still arrive after later ones.
+    this.#sends.set(value.trim(), { ...call, producer: call.outcome === "ok" ? producer : value });
+  }
+
+  onAssigned(consumer: string, partition: number): void {
+    this.#steps.push({ event: "give", consumer, partition: String(partition) });
+  }
+
+  onRead(consumer: string, { partition, offset }: Position, text: string, group?: string): void {
+    const [reader, value] = [group ?? consumer, text.trim()];
+    const { losses } = this.#app.cluster;
+    if (group !== undefined && (losses.covers(this.#topic) || losses.covers(COORDINATOR))) {
+      // A new history can move a group back without an assignment.
+      this.onAssigned(consumer, partition);
+    }
+    this.#steps.push({
+      event: "read",
+      consumer,
+      partition: String(partition),
+      offset,
+      value,
+      ...(group !== undefined && { group }),
+    });
+    this.#readers.set(reader, (this.#readers.get(reader) ?? new Set<string>()).add(value));
+  }
+
+  async check(): Promise<string[]> {
+    const { world, losses } = this.#app.cluster;
+    const unreadable = await this.#readAll();
+    if (unreadable.length > 0) {
+      return unreadable;
+    }
+    const stored = this.#readers.get(FINAL_READER) ?? new Set();
+    const skipped = await world.waitFor(READ_MS, () =>
+      [...this.#readers].flatMap(([reader, values]) => {
+        const missed = [...stored].filter((value) => !values.has(value));
+        return missed.length === 0
+          ? []
+          : `${reader} skipped ${missed.length} messages of ${this.#topic}, from ${missed[0]}`;
+      }),
+    );
+    const discarded = new Set(
+      [...this.#sends].flatMap(([value, call]) =>
+        !stored.has(value) && losses.covers(this.#topic, call) ? value : [],
+      ),
+    );
+    const sends = Array.from(this.#sends, ([value, { producer, outcome, result }]): QueueEvent => ({
+      event: "send",
+      producer,
+      value,
+      key: null,
+      outcome,
+      ...(result && { partition: String(result.partition), offset: result.offset }),
+    }));
+    return [
+      ...skipped,
+      ...checkQueueHistory(
+        [...sends, ...this.#steps].filter(
+          (each) => !("value" in each && discarded.has(each.value)),
+        ),
+      ),
+    ];
+  }
+
+  async #readAll(): Promise<string[]> {
+    const { cluster, onError } = this.#app;
+    let left = Infinity;
+    void cluster.program(async () => {
+      const mq = await connect(cluster.endpoints, cluster.login("app"));
+      left = (await mq.describe(this.#topic)).reduce((sum, { nextOffset }) => sum + nextOffset, 0);
+      for await (const message of mq.consumer(this.#topic, { from: "earliest", onError })) {
+        this.onRead(FINAL_READER, message, message.text());
+        left--;
+      }
+    });
+    return cluster.world.waitFor(READ_MS, () =>
+      left > 0 ? [`${FINAL_READER} cannot read ${left} messages of ${this.#topic}`] : [],
+    );
+  }
+}

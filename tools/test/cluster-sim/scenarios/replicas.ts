@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { missingReplicas, settle } from "../../../src/cluster-sim/checks/convergence.ts";
+import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import { KILLED } from "../../../src/cluster-sim/runtime/sim-process.ts";
+import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
+
+export const SCENARIOS: Scenarios = {
+  async "a resize to two replicas gets its witness after the command is killed"(world) {
+    const cluster = await startCluster(world);
+    await cluster.complete("cluster add-group --id 7");
+    const group = () => groupsOn(cluster.machines)[1];
+    const resizing = cluster.dt("cluster set-replicas 2 --group 7 --yes");
+    while (group()?.entry?.replicas !== 2) {
+      await world.sleep(1);
+    }
+    cluster.command?.exit(KILLED);
+    assert.equal((await resizing).code, KILLED);
+    assert.deepEqual(await world.waitFor(30_000, () => missingReplicas(cluster)), []);
+    await settle(cluster);
+    assert.equal(group()?.hasWitness, true);
+  },
+};
