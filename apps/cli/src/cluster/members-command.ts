@@ -42,7 +42,9 @@ export function registerMemberCommands(cluster: Command, context: CliContext): v
       "add a node; it catches up, becomes a voter unless --observer is set, and receives missing replicas",
     )
     .action((member: Member, options: ChangeOptions & { readonly observer?: boolean }) =>
-      change(context, options, (now) => withMember(now, member, options.observer === true)),
+      change(context, options, (now) => withMember(now, member, options.observer === true), [
+        member.nodeId,
+      ]),
     );
   adminCommand(cluster, "remove")
     .argument("<id>", "node id", parseNodeId)
@@ -93,6 +95,7 @@ function change(
   context: CliContext,
   options: ChangeOptions,
   targetOf: (now: MemberTarget) => MemberTarget,
+  only: readonly number[] = [],
 ): Promise<void> {
   return show(context, options, async (client, time) => {
     const before = targetNow(await viewMembers(client, time));
@@ -100,7 +103,11 @@ function change(
     const timeoutMs = time.leftMs();
     const force = options.force === true;
     try {
-      await new RaftAdmin(client, CONFIG_GROUP_ID).changeMembers(target, { force, timeoutMs });
+      await new RaftAdmin(client, CONFIG_GROUP_ID).changeMembers(target, {
+        force,
+        only,
+        timeoutMs,
+      });
     } catch (error) {
       const isUnknown = isCallError(error) && error.mayHaveExecuted;
       context.advice =

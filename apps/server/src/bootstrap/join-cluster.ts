@@ -38,7 +38,7 @@ export async function allocateNodeId(
     // A record has a node's first address, and the node may have moved since.
     const elsewhere = members.filter((member) => !isHere(member)).map((member) => member.nodeId);
     const gone = replaces.filter((id) => !elsewhere.includes(id));
-    const record = { host, port, replaces: [...new Set(gone)] };
+    const record = { host, port, replaces: [...new Set(gone)], isJoining: true };
     return (await records.give(nodeId, record)) ? nodeId : null;
   });
 }
@@ -57,10 +57,25 @@ export async function joinCluster(
   const { host, port } = advertise;
   try {
     await untilDone(config, security, logger, signal, async (raft) => {
-      const record = (await new NodeRecords(raft).all()).get(nodeId);
+      const records = new NodeRecords(raft);
+      const record = (await records.all()).get(nodeId);
       if (record !== undefined) {
         const admin = new ClusterAdmin(raft, { timeoutMs: TRY_MS });
-        await admin.takePlaces({ nodeId, host, port }, record.replaces);
+        const node = { nodeId, host, port };
+        const isResumed =
+          record.isJoining === true &&
+          (await admin.status()).nodes.some((each) => each.nodeId === nodeId);
+        if (isResumed) {
+          // An interrupted attempt can leave an observer, which `takePlaces` does not treat as new.
+          await admin.addNode(node);
+        }
+        await admin.takePlaces(node, record.replaces);
+        if (isResumed) {
+          await admin.widen();
+        }
+        if (record.isJoining === true) {
+          await records.endJoin(nodeId, record);
+        }
       }
       return nodeId;
     });

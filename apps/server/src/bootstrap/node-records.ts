@@ -11,6 +11,8 @@ const RECORD = z.object({
   port: z.int(),
   /** Nodes that had this address before, and that this node replaces. */
   replaces: z.array(z.int()),
+  /** The node has not become a voter with its replicas yet. Afterwards, an operator may make it an observer. */
+  isJoining: z.boolean().optional(),
 });
 
 export type NodeRecord = Readonly<z.output<typeof RECORD>>;
@@ -38,6 +40,10 @@ export class NodeRecords {
         return records;
       }
     }
+  }
+
+  async endJoin(nodeId: number, record: NodeRecord): Promise<void> {
+    await this.#tree.put(`${NODES}/${nodeId}`, JSON.stringify({ ...record, isJoining: undefined }));
   }
 
   /** Returns false if the id was allocated concurrently. */

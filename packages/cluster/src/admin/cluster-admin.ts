@@ -141,7 +141,7 @@ export class ClusterAdmin {
     const { nodes } = await this.look();
     const { voters, observers } = targetWith(nodes.filter(({ nodeId }) => nodeId !== node.nodeId));
     const target = { voters: [...voters, node], observers };
-    await this.#cluster.changeMembers(target, { timeoutMs: this.#timeoutMs });
+    await this.#changeNodes(target, [node.nodeId]);
   }
 
   /**
@@ -224,7 +224,7 @@ export class ClusterAdmin {
         endMs = performance.now() + this.#timeoutMs;
       }
       if (step.kind === "members") {
-        await this.#cluster.changeMembers(step.target, { timeoutMs: this.#timeoutMs });
+        await this.#changeNodes(step.target, [nodeId, successor?.nodeId ?? nodeId]);
       } else if (step.kind === "groups") {
         const rows = rowsById(clusterStatus);
         await Promise.all(
@@ -251,7 +251,7 @@ export class ClusterAdmin {
       }
       // Two members cannot have the same address.
       const target = targetWith(nodes.filter((each) => each !== before));
-      await this.#cluster.changeMembers(target, { timeoutMs: this.#timeoutMs });
+      await this.#changeNodes(target, [before.nodeId]);
     }
     const isNew = !isKnown(await this.look(), node.nodeId);
     if (isNew) {
@@ -450,6 +450,11 @@ export class ClusterAdmin {
       timeoutMs,
       isRetryable: (error) => errorCode(error) === "DT_RAFT_TRANSFER_FAILED",
     });
+  }
+
+  /** Other nodes may have joined or left since the status from which `target` was derived. */
+  #changeNodes(target: MemberTarget, only: readonly number[]): Promise<void> {
+    return this.#cluster.changeMembers(target, { only, timeoutMs: this.#timeoutMs });
   }
 
   /** Changes the members of a group and keeps its wanted replica count. */

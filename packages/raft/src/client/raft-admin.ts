@@ -25,6 +25,8 @@ export interface ChangeMembersOptions extends AdminCallOptions {
   readonly force?: boolean;
   /** Allows former members to rejoin; see `ChangeOptions.mayReturn`. Default false. */
   readonly mayReturn?: boolean;
+  /** See `ChangeOptions.only`. @internal */
+  readonly only?: readonly NodeId[];
 }
 
 /** The input of `RaftAdmin.prepareConfigChange`: the expected current members and the new ones. */
@@ -81,6 +83,7 @@ export class RaftAdmin {
       target: setOf(target),
       force: options.force === true,
       mayReturn: options.mayReturn === true,
+      only: [...(options.only ?? [])],
       /** Evaluated per attempt, so that a new leader gets the remaining time. */
       get timeoutMs(): number {
         const leftMs = Math.ceil(endMs - performance.now());

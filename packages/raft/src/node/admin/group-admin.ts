@@ -6,7 +6,7 @@ import type { RaftCore } from "../../core/raft-core.ts";
 import { RaftError } from "../../errors.ts";
 import { type PendingAdminRequests, DONE } from "./pending-admin-requests.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
-import { MemberChange } from "./member-change.ts";
+import { limitTarget, MemberChange } from "./member-change.ts";
 
 /** Options for `RaftGroup.changeMembers`. */
 export interface ChangeOptions {
@@ -22,6 +22,8 @@ export interface ChangeOptions {
    * whose data directory was lost or replaced needs a new id. Default false: a removed id is rejected.
    */
   readonly mayReturn?: boolean;
+  /** Applies the target to these nodes only, so that it cannot undo a concurrent change of others. Empty means all. @internal */
+  readonly only?: readonly NodeId[];
   /** Stops waiting for nodes to catch up, as `timeoutMs` does. A step already in progress continues. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -128,7 +130,11 @@ export class GroupAdmin {
     const transfer = (to: NodeId): Promise<NodeId> => this.transfer(to);
     const parts = { core, adminRequests: this.#adminRequests, nowMs, transfer, stateless };
     const rules = { deadlineMs: beganMs + timeoutMs, isForced: force, mayReturn, signal };
-    await new MemberChange(parts, target, rules).run();
+    await new MemberChange(
+      parts,
+      () => limitTarget(target, options.only, core.configuration),
+      rules,
+    ).run();
   }
 
   #committed(index: number, term: number): Promise<void> {

@@ -5,7 +5,12 @@ import type {
 } from "../../core/membership/config-request.ts";
 import { problemsOf } from "../../core/membership/config-check.ts";
 import { InputKind } from "../../core/input.ts";
-import { isJoint, isSameSet, nodeIdOf } from "../../core/membership/membership.ts";
+import {
+  isJoint,
+  type Configuration,
+  isSameSet,
+  nodeIdOf,
+} from "../../core/membership/membership.ts";
 import type { NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
@@ -43,10 +48,11 @@ type Prepare = Extract<ConfigRequest, { action: "prepare" }>;
  */
 export class MemberChange {
   readonly #parts: MemberChangeParts;
-  readonly #target: MemberTarget;
+  readonly #target: () => MemberTarget;
   readonly #rules: MemberChangeRules;
 
-  constructor(parts: MemberChangeParts, target: MemberTarget, rules: MemberChangeRules) {
+  /** `target` is read for each step, because it can depend on the current members. */
+  constructor(parts: MemberChangeParts, target: () => MemberTarget, rules: MemberChangeRules) {
     this.#parts = parts;
     this.#target = target;
     this.#rules = rules;
@@ -58,10 +64,10 @@ export class MemberChange {
     await this.#untilSettled();
     this.#validate();
     if (!this.#rules.isForced) {
-      await this.#prepare(this.#lists(), membersOf(this.#target), { isTrial: true });
+      await this.#prepare(() => this.#lastStep(), { isTrial: true });
       await this.#addObservers();
     }
-    const ids = this.#target.voters.map(nodeIdOf);
+    const ids = this.#target().voters.map(nodeIdOf);
     if (!ids.includes(core.id) && core.role === Role.leader) {
       const successors = ids.filter((id) => core.configuration.voters.includes(id));
       if (successors.length > 0) {
@@ -69,9 +75,7 @@ export class MemberChange {
         throw adminRequests.notLeader();
       }
     }
-    await this.#prepare(this.#lists(), membersOf(this.#target), {
-      isForced: this.#rules.isForced,
-    });
+    await this.#prepare(() => this.#lastStep(), { isForced: this.#rules.isForced });
     await this.#untilSettled();
     this.#assertMembers();
   }
@@ -83,16 +87,23 @@ export class MemberChange {
 
   /** Adds future voters that are not members yet as observers. */
   async #addObservers(): Promise<void> {
-    const { voters } = this.#target;
+    const { voters } = this.#target();
     const { configuration } = this.#parts.core;
     const known = [...configuration.voters, ...configuration.observers];
     const newcomers = voters.filter(({ nodeId }) => !known.includes(nodeId));
     if (newcomers.length === 0) {
       return;
     }
-    const observers = [...configuration.observers, ...newcomers.map(({ nodeId }) => nodeId)];
-    const next = { voters: configuration.voters, observers };
-    await this.#prepare(next, newcomers, {});
+    await this.#prepare(() => {
+      const now = this.#parts.core.configuration;
+      const ids = newcomers
+        .map(nodeIdOf)
+        .filter((id) => !now.voters.includes(id) && !now.observers.includes(id));
+      return this.#requestOf(
+        { voters: now.voters, observers: [...now.observers, ...ids] },
+        newcomers,
+      );
+    }, {});
     await this.#untilSettled();
   }
 
@@ -122,12 +133,11 @@ export class MemberChange {
    * Starts a change that the current leader, or its successor, completes automatically. Waits for lagging nodes first.
    */
   async #prepare(
-    next: MemberLists,
-    members: readonly Member[],
+    step: () => Prepare,
     how: Partial<Pick<Prepare, "isForced" | "isTrial">>,
   ): Promise<void> {
     for (;;) {
-      const asking = how.isForced === false ? this.#parts.stateless?.(next.voters) : null;
+      const asking = how.isForced === false ? this.#parts.stateless?.(step().next.voters) : null;
       const ids = asking ? await asking : [];
       if (ids.length > 0) {
         if (this.#isOver()) {
@@ -137,7 +147,7 @@ export class MemberChange {
         await this.#untilSettled();
         continue;
       }
-      const request = { ...this.#requestOf(next, members), ...how };
+      const request = { ...step(), ...how };
       const response = await this.#parts.adminRequests.submit((token) => ({
         kind: InputKind.changeConfig,
         token,
@@ -187,12 +197,14 @@ export class MemberChange {
   /** Validates the whole target before the first step changes anything. */
   #validate(): void {
     const { configuration } = this.#parts.core;
-    const target = this.#target;
-    const request = this.#requestOf(this.#lists(), membersOf(target));
-    const problems = problemsOf(configuration, request);
+    const problems = problemsOf(configuration, this.#lastStep());
     if (problems.length > 0) {
       throw this.#parts.adminRequests.errorOf({ reason: "invalid", problems });
     }
+  }
+
+  #lastStep(): Prepare {
+    return this.#requestOf(this.#lists(), membersOf(this.#target()));
   }
 
   /** Builds the request for a step from the current members to `next`. */
@@ -212,7 +224,7 @@ export class MemberChange {
 
   /** The witnesses of the target configuration. */
   #witnesses(): readonly NodeId[] {
-    const { witness } = this.#target;
+    const { witness } = this.#target();
     if (witness === undefined) {
       return this.#parts.core.configuration.witnesses ?? [];
     }
@@ -220,7 +232,7 @@ export class MemberChange {
   }
 
   #lists(): MemberLists {
-    const { voters, observers } = this.#target;
+    const { voters, observers } = this.#target();
     return {
       voters: [...voters.map(nodeIdOf), ...this.#witnesses()],
       observers: observers.map(nodeIdOf),
@@ -236,6 +248,27 @@ export class MemberChange {
       throw this.#parts.adminRequests.errorOf({ reason: "oldMembers", voters, observers });
     }
   }
+}
+
+/** Takes the nodes in `only` from the target, and all others from the current members. */
+export function limitTarget(
+  target: MemberTarget,
+  only: readonly NodeId[] | undefined,
+  now: Configuration,
+): MemberTarget {
+  if (only === undefined || only.length === 0) {
+    return target;
+  }
+  const merge = (role: "voters" | "observers"): Member[] => [
+    ...now.members.filter(
+      ({ nodeId }) =>
+        !only.includes(nodeId) &&
+        now[role].includes(nodeId) &&
+        now.witnesses?.includes(nodeId) !== true,
+    ),
+    ...target[role].filter(({ nodeId }) => only.includes(nodeId)),
+  ];
+  return { ...target, voters: merge("voters"), observers: merge("observers") };
 }
 
 function membersOf({ voters, observers }: MemberTarget): readonly Member[] {
