@@ -151,7 +151,7 @@ async function changeTopic(
   const { partitions, replicas } = flags;
   const change = { partitions, replicas, options: settingsOf(flags) };
   await withTopics(context, flags, false, (topics) =>
-    isNew ? topics.create({ name, ...change }) : topics.alter(name, change),
+    isNew ? topics.createOrResume({ name, ...change }) : topics.alter(name, change),
   );
   const listed = await withTopics(context, flags, true, (topics) => topics.get(name));
   await printTopics(context, flags, [listed]);

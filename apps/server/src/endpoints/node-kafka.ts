@@ -164,7 +164,9 @@ export class NodeKafka implements KafkaHost {
   }
 
   async createTopic(topic: WantedTopic, peer?: Caller): Promise<number> {
-    const { groups, replicas } = await new TopicAdmin(this.#node.client(peer)).create(topic);
+    const { groups, replicas } = await new TopicAdmin(this.#node.client(peer)).createOrResume(
+      topic,
+    );
     await this.#untilLed(topic.name, groups);
     return replicas;
   }

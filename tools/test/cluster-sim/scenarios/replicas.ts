@@ -5,6 +5,20 @@ import { KILLED } from "../../../src/cluster-sim/runtime/sim-process.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 
 export const SCENARIOS: Scenarios = {
+  async "a rerun of dt mq topic create completes a creation that was killed"(world) {
+    const cluster = await startCluster(world);
+    const creating = cluster.dt("mq topic create orders");
+    while (groupsOn(cluster.machines).length === 1) {
+      await world.sleep(0.1);
+    }
+    cluster.command?.exit(KILLED);
+    await creating;
+    assert.match((await cluster.dt("mq topic list")).stdout, /creating/u);
+    assert.equal((await cluster.dt("mq topic create orders")).code, 0);
+    assert.match((await cluster.dt("mq topic list")).stdout, /ready/u);
+    assert.match((await cluster.dt("mq topic create orders")).stderr, /DT_MQ_TOPIC_EXISTS/u);
+  },
+
   async "a resize to two replicas gets its witness after the command is killed"(world) {
     const cluster = await startCluster(world);
     await cluster.complete("cluster add-group --id 7");
