@@ -1,5 +1,5 @@
 import { mkdir, rename } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { EntryBatch, LogBase, Member, SnapshotMeta } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, type DataDirectoryOptions } from "@dt/raft-log-file";
@@ -73,7 +73,7 @@ export async function makeDataDirectory(
   const staging = leftovers === null ? `${path}${STAGING}` : join(path, STAGING);
   await removeTree(nodeFileSystem, staging);
   try {
-    await mkdir(dirname(path), { recursive: true });
+    await makeParents(path);
     const data = await DataDirectory.open({ ...options, path: staging });
     try {
       await data.raiseLevel(Math.max(...groups.map(({ level }) => level)));
@@ -94,6 +94,15 @@ export async function makeDataDirectory(
     await nodeFileSystem.syncDirectory(dirname(staging));
   } catch (cause) {
     throw fileError(path, cause);
+  }
+}
+
+/** A power loss must not remove a new parent, and the data with it. */
+async function makeParents(path: string): Promise<void> {
+  const parent = dirname(resolve(path));
+  const first = await mkdir(parent, { recursive: true });
+  for (let made = parent; first !== undefined && made.startsWith(first); made = dirname(made)) {
+    await nodeFileSystem.syncDirectory(dirname(made));
   }
 }
 
