@@ -33,7 +33,7 @@ export function nameOf({ groupId, subject }: Group): string {
   return `group ${groupId} (${subject})`;
 }
 
-function membershipProblems({ machines }: Cluster, { replicas, leader }: Group): string[] {
+function membershipProblems({ machines, layout }: Cluster, { replicas, leader }: Group): string[] {
   const leaders = replicas.filter(({ role }) => role === "leader");
   if (leaders.length > 1) {
     return [`${leaders.map(({ machine }) => machine.name).join(" and ")} lead separate clusters`];
@@ -43,6 +43,9 @@ function membershipProblems({ machines }: Cluster, { replicas, leader }: Group):
     ...machines.flatMap(({ name, nodeId, raft }) => {
       if (raft === null) {
         return `${name} ${nodeId === 0 ? "never got an id" : "does not start"}`;
+      }
+      if (layout.hasPods && leader?.configuration.observers.includes(nodeId) === true) {
+        return `${name} stays an observer`;
       }
       return ids?.includes(nodeId) === false ? `${name} is not a member` : [];
     }),

@@ -5,7 +5,7 @@ import type { GroupStatus } from "@dt/raft";
 import type { Machine } from "./machine.ts";
 
 export const CONFIG = "config";
-export const COORDINATOR = "coordinator";
+export const COORDINATOR = "consumers";
 
 export interface Replica extends GroupStatus {
   readonly machine: Machine;

@@ -115,11 +115,13 @@ async function takeOver(cluster: Cluster, disaster: Disaster): Promise<void> {
   );
   for (const { groupId } of pairs.filter(isBehind)) {
     const attempt = async (): Promise<CommandResult> => {
-      const result = await cluster.dt(`cluster take-over ${groupId} --yes`);
-      for (const [, index] of result.stderr.matchAll(/every entry up to (\d+)/gu)) {
-        disaster.accept(groupId, Number(index));
+      const plan = await cluster.dt(`cluster take-over ${groupId}`);
+      const index = /every entry up to (\d+)/u.exec(plan.stderr)?.[1];
+      if (index === undefined) {
+        return plan;
       }
-      return result;
+      disaster.accept(groupId, Number(index));
+      return cluster.dt(`cluster take-over ${groupId} --yes`);
     };
     await cluster.retry("cluster take-over", attempt, /has a leader/u);
   }
@@ -153,9 +155,8 @@ async function recoverOnline(cluster: Cluster, disaster: Disaster): Promise<void
     ) {
       return plan;
     }
-    const result = await cluster.dt(`cluster recover --confirm "${sentence}"`);
-    rowsOf(result.stderr).forEach(({ groupId, index }) => disaster.accept(groupId, index));
-    return result;
+    rowsOf(plan.stderr).forEach(({ groupId, index }) => disaster.accept(groupId, index));
+    return cluster.dt(`cluster recover --confirm "${sentence}"`);
   };
   await cluster.retry("cluster recover", attempt, /a majority is reachable/u);
 }

@@ -59,6 +59,13 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     seed: 1,
   },
   {
+    id: "unreadable-sector-stalls-consumers",
+    failure: /^messages: a new consumer cannot read/u,
+    story: /fault: bad-sector/u,
+    focus: ["messages", "bad-sector", "balance"],
+    seed: 1,
+  },
+  {
     id: "job-discarded-without-running",
     failure:
       /^jobs: (one-attempt job \S+ was acknowledged but never finished(; )?)+(and \d+ more)?$/u,
