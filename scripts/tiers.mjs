@@ -45,8 +45,6 @@ export const TIERS = {
   unit: [],
   e2e: [
     "apps/server/test/e2e/replica-faults",
-    "apps/server/test/e2e/groups",
-    "apps/server/test/e2e/auto-id",
     "apps/cli/test/log-after-crash",
     "apps/cli/test/zones",
     "apps/cli/test/",

@@ -15,7 +15,10 @@ for (const file of globSync("scenarios/*.js", { cwd: import.meta.dirname }).toSo
       "%s",
       async (title) => {
         const request = { seed: 1, scenario: [url, title] as const };
-        expect(describeFailures(request, await simulator.run(request))).toBe("");
+        const result = await simulator.run(request);
+        expect(describeFailures(request, result)).toBe("");
+        // A known failure can end a scenario before its assertions.
+        expect(result.failures).toEqual([]);
       },
       0,
     );

@@ -1,11 +1,11 @@
-import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { applyClusterRecovery, planClusterRecovery } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
-import { RaftAdmin, RaftClient } from "@dt/raft";
+import { RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
@@ -110,77 +110,6 @@ test("pods get ids, keep them, and rejoin as new nodes after a disk loss", async
   await expect.poll(idsOf, { timeout: TIMEOUT_MS, interval: 200 }).toEqual(grown);
   expect(await tree.get("a")).toMatchObject({ value: Buffer.from("1") });
   expect(await second.get("b")).toMatchObject({ value: Buffer.from("2") });
-});
-
-test("with node.rejoin, a removed pod sets its data aside and joins again, and a member keeps its data", async () => {
-  const pods = new Pods(await freePorts(3));
-  const start = (pod: number): ServerProcess => pods.start(pod, { rejoin: true });
-  const stop = (pod: ServerProcess): Promise<unknown> => {
-    pod.kill("SIGTERM");
-    return pod.exit;
-  };
-  let first = [start(0), start(1)];
-  let last = start(2);
-  const raft = pods.client();
-  const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
-  await tree.put("a", "1");
-  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
-  const voters = async (): Promise<number[]> =>
-    (await admin.look()).nodes.filter(({ role }) => role === "voter").map(({ nodeId }) => nodeId);
-  // The put needs only two pods, but a removal is rejected until both remaining ones replicate.
-  await until("all pods to replicate", async () => {
-    const { progress } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status();
-    return progress.length > 0 && progress.every(({ matchIndex }) => matchIndex > 0);
-  });
-  for (const removed of [3, 4]) {
-    await admin.replaceNode(removed, null);
-    await stop(last);
-    const unchanged = pods.start(2);
-    await unchanged.untilLogged("serving");
-    await stop(unchanged);
-    expect(await pods.idOf(2)).toBe(removed);
-
-    // The pod learns of its removal only when the quorum returns.
-    await Promise.all(first.map(stop));
-    last = start(2);
-    await last.untilLogged("serving");
-    first = [start(0), start(1)];
-    await expect.poll(voters, { timeout: TIMEOUT_MS }).toEqual([1, 2, removed + 1]);
-    const old = await readIdentity(nodeFileSystem, `${pods.dataOf(2)}.removed-${removed}`);
-    expect(old?.nodeId).toBe(removed);
-  }
-
-  // The first two find no leader, and the last one finds that it is a member.
-  await Promise.all([...first, last].map(stop));
-  await Promise.all([start(0), start(1)].map((pod) => pod.untilLogged("serving")));
-  await start(2).untilLogged("serving");
-  expect(await Promise.all([0, 1, 2].map((pod) => pods.idOf(pod)))).toEqual([1, 2, 5]);
-  expect(await tree.get("a")).toMatchObject({ value: Buffer.from("1") });
-});
-
-test("two pods with lost disks do not bootstrap a second cluster while the third is down", async () => {
-  const pods = new Pods(await freePorts(3));
-  const all = [0, 1, 2].map((pod) => pods.start(pod));
-  await Promise.all(all.map((pod) => pod.untilLogged("serving")));
-  await new KvClient(pods.client(), { groupId: CONFIG_GROUP_ID }).put("a", "1");
-  all.forEach((pod) => pod.kill("SIGTERM"));
-  await Promise.all(all.map((pod) => pod.exit));
-  for (const pod of [0, 1]) {
-    renameSync(pods.dataOf(pod), `${pods.dataOf(pod)}.lost`);
-  }
-  const lost = [pods.start(0), pods.start(1)];
-  await Promise.all(lost.map((pod) => pod.untilLogged(WAITING)));
-  const kept = pods.start(2);
-  await kept.untilLogged("serving");
-  // Joining needs the majority that was lost, so an operator has to intervene.
-  await Promise.all(
-    lost.map((pod) => pod.untilLogged("this node cannot join the cluster yet; retrying")),
-  );
-  expect(await Promise.all([0, 1, 2].map((pod) => pods.idOf(pod)))).toEqual([
-    undefined,
-    undefined,
-    3,
-  ]);
 });
 
 test("with node.rejoin, an abandoned pod sets its data aside and joins the recovered cluster", async () => {

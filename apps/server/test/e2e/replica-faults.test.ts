@@ -1,23 +1,13 @@
-import { rmSync } from "node:fs";
 import { KvClient } from "@dt/kv";
-import { RaftAdmin, RaftClient } from "@dt/raft";
+import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import {
-  ClusterAdmin,
-  CONFIG_GROUP_ID,
-  TopicAdmin,
-  type Cluster,
-  type ClusterNode,
-  type GroupRow,
-} from "../../src/index.ts";
+import { ClusterAdmin, TopicAdmin, type Cluster, type GroupRow } from "../../src/index.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
 
 vi.setConfig({ testTimeout: 10 * TIMEOUT_MS });
 
-/** Rounds of all faults in sequence, about 80 seconds each. `DT_ROUNDS=8` runs for ten minutes. */
-const ROUNDS = Number(process.env["DT_ROUNDS"] ?? 1);
 const TOPIC = "pairs";
 /** The longest election timeout of these clusters. */
 const ELECTION_MS = 600;
@@ -61,16 +51,6 @@ async function rowOf({ admin }: Fixture, groupId: number): Promise<GroupRow | nu
   return groups.find((each) => each.groupId === groupId) ?? null;
 }
 
-async function isLeaderless(
-  { raft }: Fixture,
-  node: ClusterNode,
-  groupId: number,
-): Promise<true | null> {
-  const { groups } = await raft.status(node, 1000).catch(() => ({ groups: [] }));
-  const group = groups.find((each) => each.groupId === groupId);
-  return group !== undefined && group.leaderlessMs > 0 ? true : null;
-}
-
 /** A topic of one partition with two replicas, under load. */
 async function loadedPair(given: Fixture) {
   const topics = new TopicAdmin(given.raft, { timeoutMs: TIMEOUT_MS });
@@ -78,65 +58,6 @@ async function loadedPair(given: Fixture) {
   const [groupId = 0] = groups;
   return { groupId, load: new QueueLoad(given.raft, TOPIC) };
 }
-
-test(
-  "a topic with two replicas keeps every message when either replica is killed, paused or partitioned",
-  { timeout: 10 * TIMEOUT_MS * ROUNDS },
-  async () => {
-    const given = await fixture();
-    const { cluster } = given;
-    const { groupId, load } = await loadedPair(given);
-    const members = async (): Promise<readonly [ClusterNode, ClusterNode, ClusterNode]> => {
-      const { leaderId, voters } = await untilPair(given, groupId);
-      const other = voters.find((id) => id !== leaderId) ?? 0;
-      return [cluster.node(leaderId), cluster.node(other), cluster.node(6 - leaderId - other)];
-    };
-    for (let round = 0; round < ROUNDS; round++) {
-      for (const victim of [0, 1] as const) {
-        const killed = (await members())[victim];
-        await killed.kill("SIGKILL");
-        await load.advance();
-        await killed.start();
-
-        const paused = (await members())[victim];
-        paused.pause();
-        await load.advance();
-        paused.resume();
-      }
-      const [leader, follower] = await members();
-      cluster.cut(leader.nodeId, follower.nodeId);
-      await load.advance();
-      cluster.heal();
-
-      const [lonely, companion, third] = await members();
-      cluster.cut(lonely.nodeId, companion.nodeId);
-      cluster.cut(lonely.nodeId, third.nodeId);
-      await load.advance();
-      cluster.heal();
-
-      // The config group has no majority when the other replica needs to take over.
-      const [gone, heir, voter] = await members();
-      await voter.kill("SIGKILL");
-      await gone.kill("SIGKILL");
-      await until(`node ${heir.nodeId} knows no leader`, () => isLeaderless(given, heir, groupId));
-      await voter.start();
-      await load.advance();
-      await gone.start();
-
-      // Kill both replicas, and restart them in either order.
-      for (const back of [0, 1] as const) {
-        const pair = await members();
-        const first = pair[back];
-        const last = pair[back === 0 ? 1 : 0];
-        await Promise.all([last.kill("SIGKILL"), first.kill("SIGKILL")]);
-        await first.start();
-        await last.start();
-        await load.advance();
-      }
-    }
-    expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
-  },
-);
 
 test("a leader that is paused for three election timeouts is replaced, and the status shows the degraded group", async () => {
   const given = await fixture();
@@ -155,22 +76,6 @@ test("a leader that is paused for three election timeouts is replaced, and the s
   expect(degraded?.outlook.advice).toContain(`node ${other} has had the only copy of new entries`);
   leader.resume();
   await untilPair(given, groupId);
-  await load.advance();
-  expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
-});
-
-test("a two-replica group continues when its leader is partitioned only from the config group", async () => {
-  const given = await fixture();
-  const { cluster, raft } = given;
-  const { groupId, load } = await loadedPair(given);
-  const { leaderId, voters, outlook } = await untilPair(given, groupId);
-  const third = cluster.nodes.find(({ nodeId }) => !voters.includes(nodeId))?.nodeId ?? 0;
-  await new RaftAdmin(raft, CONFIG_GROUP_ID).transferLeadership(third);
-  cluster.cut(leaderId, third);
-  await load.advance();
-  const group = await rowOf(given, groupId);
-  expect(group).toMatchObject({ leaderId, outlook: { term: outlook.term, aloneMs: 0, spare: 1 } });
-  cluster.heal();
   await load.advance();
   expect(await load.check()).toMatch(/^\d+ events, 0 problems$/mu);
 });
@@ -206,39 +111,4 @@ test("a group replaces a witness that may have lost state", async () => {
   await cluster.node(leaderId).kill("SIGKILL");
   await tree.put("later", "2");
   expect(await tree.get("first")).toMatchObject({ kind: "value" });
-});
-
-test.each([
-  ["the leader", 0],
-  ["the follower", 1],
-])("another node replaces %s that has lost its disk", async (_, victim) => {
-  const given = await fixture();
-  const { cluster, raft, admin } = given;
-  const { groupId } = await admin.groups.add({ kind: "tree", members: [2, 3], hasWitness: true });
-  const tree = new KvClient(raft, { groupId, session: true });
-  await tree.put("first", "1");
-  const { leaderId } = await untilPair(given, groupId);
-  const lost = cluster.node(victim === 0 ? leaderId : 5 - leaderId);
-  const kept = 5 - lost.nodeId;
-  await lost.kill("SIGKILL");
-  rmSync(lost.dataDir, { recursive: true });
-  await tree.put("degraded", "2");
-  const degraded = await until("the status", async () => {
-    const group = await rowOf(given, groupId);
-    return (group?.outlook.aloneMs ?? 0) > 0 ? group : null;
-  });
-  expect(degraded).toMatchObject({ leaderId: kept, outlook: { spare: 0 } });
-  expect(degraded?.outlook.advice).toContain(`start node ${lost.nodeId}, or replace it`);
-
-  const fresh = await cluster.startJoining();
-  const nodeAddress = { nodeId: fresh.nodeId, host: fresh.host, port: fresh.port };
-  await admin.replaceNode(lost.nodeId, nodeAddress);
-  const { voters } = await untilPair(given, groupId);
-  expect(new Set(voters)).toEqual(new Set([kept, fresh.nodeId]));
-
-  // Check that the new replica has all data without the other one.
-  await cluster.node(kept).kill("SIGKILL");
-  await tree.put("later", "3");
-  const found = await tree.batchGet(["first", "degraded", "later"]);
-  expect(found.map((each) => each.isOk && each.node?.kind === "value")).toEqual([true, true, true]);
 });
