@@ -37,7 +37,7 @@ async function search(seeds: number[] | undefined, options: Options): Promise<vo
   const lines = new Map<string, number[]>();
   let [next, failed, virtualMs] = [first, 0, 0];
   const work = async (): Promise<void> => {
-    using simulator = new Simulator({ coverage });
+    await using simulator = new Simulator({ coverage });
     while (next <= last && performance.now() < minutes * 60_000) {
       const request: RunRequest = {
         seed: next++,

@@ -56,7 +56,7 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
       } else if (random.chance(0.5)) {
         await nemesis.outage(app);
       } else {
-        await nemesis.burst();
+        await nemesis.burst(app);
       }
       await requireService(app);
     }

@@ -5,7 +5,7 @@ import { describeFailures } from "../../src/cluster-sim/search/report.ts";
 import { Simulator } from "../../src/cluster-sim/search/simulator.ts";
 
 const simulator = new Simulator();
-afterAll(() => simulator[Symbol.dispose]());
+afterAll(() => simulator[Symbol.asyncDispose]());
 
 for (const file of globSync("scenarios/*.js", { cwd: import.meta.dirname }).toSorted()) {
   const url = new URL(file, import.meta.url).href;
@@ -17,8 +17,6 @@ for (const file of globSync("scenarios/*.js", { cwd: import.meta.dirname }).toSo
         const request = { seed: 1, scenario: [url, title] as const };
         const result = await simulator.run(request);
         expect(describeFailures(request, result)).toBe("");
-        // A known failure can end a scenario before its assertions.
-        expect(result.failures).toEqual([]);
       },
       0,
     );

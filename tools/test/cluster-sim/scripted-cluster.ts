@@ -17,10 +17,7 @@ import type { World } from "../../src/cluster-sim/runtime/world.ts";
 /** The deadline of calls and waits, in virtual time. */
 export const TIMEOUT_MS = 60_000;
 
-/** Matches a log line about an internal error, or an error without a code. */
-const INTERNAL_ERROR = /"level":[56]0.*"err(?:or)?":\{(?!.*"code":"(?!DT_RAFT_INTERNAL|ERR_))/u;
-
-/** Returns a scenario that installs a cluster and runs `script`. It also fails if a server logs an internal error. */
+/** Returns a scenario that installs a cluster and runs `script`. */
 export function scripted(
   script: (cluster: ScriptedCluster) => Promise<void>,
   layout: Partial<Layout> = {},
@@ -95,9 +92,6 @@ export class ScriptedNode {
       current().onOutput = (text) => {
         this.#log += text;
         onOutput(text);
-        if (INTERNAL_ERROR.test(text)) {
-          cluster.world.fail("uncoded", text);
-        }
       };
       return program();
     };

@@ -4,11 +4,14 @@ import { runServer } from "@dt/server";
 import { current } from "../runtime/context.ts";
 import { Host } from "../runtime/host.ts";
 import { KILLED, SimProcess } from "../runtime/sim-process.ts";
-import type { World } from "../runtime/world.ts";
+import { Violation, type World } from "../runtime/world.ts";
 
 export const PORT = 7001;
 export const DATA_DIR = "/var/lib/dt/data";
 export const CONFIG_FILE = "/etc/dt/server.yaml";
+
+/** Matches a log line about an internal error, or an error without a code. */
+const INTERNAL_ERROR = /"level":[56]0.*"err(?:or)?":\{(?!.*"code":"(?!DT_RAFT_INTERNAL|ERR_))/u;
 
 const RESTART_MS = 2000;
 /** `DataDirectory` gets this. A small journal wraps around within a run. */
@@ -108,10 +111,15 @@ export class Machine extends Host {
     this.process = process;
     this.raft = null;
     process.onOutput = (text) => {
-      lastError = /"level":[56]0/u.test(text) ? text.trim() : lastError;
+      lastError = /"level":[56]0/u.test(text)
+        ? (/"(?:message|msg)":"(.*?[^\\])"/u.exec(text)?.[1] ?? text)
+        : lastError;
       this.world.log(
         `${this.name} ${text.replace(/"time".*?"pid":\d+,/u, "").replaceAll(/"stack":".*?[^\\]",?/gu, "")}`,
       );
+      if (!this.mayExit && INTERNAL_ERROR.test(text)) {
+        this.world.fail("uncoded", `${this.name} logged ${text.slice(0, 600)}`);
+      }
       this.#onLog(this);
     };
     void process.run(async () => process.exit(await this.program()));
@@ -119,7 +127,7 @@ export class Machine extends Host {
       if (code !== ExitCode.ok && code !== KILLED) {
         this.world.log(`${this.name} exits with ${code}`);
         if (!this.mayExit) {
-          this.world.fail("exit", `${this.name} exited with ${code}: ${lastError.slice(0, 600)}`);
+          this.world.abort(new Violation("exit", `${this.name} exited with ${code}: ${lastError}`));
         }
       }
       this.world.after(RESTART_MS, () => this.#launch());

@@ -51,11 +51,23 @@ export class Nemesis {
     cluster.onStep = null;
   }
 
-  /** Several short faults that overlap. */
-  async burst(): Promise<void> {
-    for (let count = this.#random.int(2, 6); count > 0; count--) {
-      this.#strike(this.#victims());
-      await this.#cluster.world.sleep(this.#random.between(0, this.#random.pick([200, 4000])));
+  /** Several short faults that overlap. Half of them hit a leader right after it has responded to a client. */
+  async burst(app: Application): Promise<void> {
+    const { world, machines } = this.#cluster;
+    const random = this.#random;
+    for (let count = random.int(2, 6); count > 0; count--) {
+      const subject =
+        random.chance(0.5) &&
+        (await Promise.race([
+          new Promise((resolve) => (app.onServed = resolve)),
+          world.sleep(2000),
+        ]));
+      await world.sleep(random.between(0, random.pick([1, 10])));
+      const leaders = groupsOn(machines).flatMap(
+        (group) => (group.subject === subject && group.leader?.machine) || [],
+      );
+      this.#strike(leaders.length > 0 ? [random.pick(leaders)] : this.#victims());
+      await world.sleep(random.between(0, random.pick([200, 4000])));
     }
   }
 

@@ -1,4 +1,5 @@
 import real from "node:process";
+import { Duplex } from "node:stream";
 import zlib from "node:zlib";
 import { running } from "../runtime/context.ts";
 import { CRYPTO, onThreadPool } from "./crypto.ts";
@@ -27,6 +28,8 @@ const MODELS: Readonly<Record<string, object>> = {
   process: PROCESS,
   timers: TIMERS,
   "timers/promises": TIMER_PROMISES,
+  // The CLI tries TLS to explain a closed connection. No simulated port accepts it.
+  tls: { connect: () => new Duplex().destroy() },
   v8: { getHeapStatistics: () => ({ heap_size_limit: 2 ** 32 }) },
   zlib: {
     crc32: zlib.crc32,

@@ -114,6 +114,7 @@ export class Disk {
 
   read(file: DiskInode, into: Uint8Array, position: number): number {
     if (this.#hasBadSector(file, position, into.length)) {
+      this.#world.tellOnce("a read of the bad sector fails");
       raise("EIO", "read");
     }
     return file.content().copy(into, 0, Math.min(position, file.size));

@@ -87,6 +87,12 @@ export class World {
     this.story.push(`${(this.nowMs / 1000).toFixed(3).padStart(8)} ${text}`);
   }
 
+  tellOnce(text: string): void {
+    if (!this.story.some((line) => line.endsWith(text))) {
+      this.tell(text);
+    }
+  }
+
   log(text: string): void {
     if (this.#isVerbose) {
       this.tell(`    ${text.trimEnd()}`);

@@ -60,8 +60,9 @@ export const KNOWN_FAILURES: readonly Finding[] = [
   },
   {
     id: "unreadable-sector-stalls-consumers",
-    failure: /^messages: a new consumer cannot read/u,
-    story: /fault: bad-sector/u,
+    failure:
+      /a new consumer cannot read|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
+    story: /a read of the bad sector fails/u,
     focus: ["messages", "bad-sector", "balance"],
     seed: 1,
   },

@@ -10,7 +10,10 @@ export function describeFailures(
   { seed, focus = [], scenario }: RunRequest,
   result: RunResult,
 ): string {
-  const failures = newFailures(result).map(({ check, detail }) => `${check}: ${detail}`);
+  // A known failure could end a scenario before its assertions.
+  const failures = (scenario ? result.failures : newFailures(result)).map(
+    ({ check, detail }) => `${check}: ${detail}`,
+  );
   if (failures.length === 0) {
     return "";
   }

@@ -1,4 +1,5 @@
 import { fork, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
 import type { Patch } from "../../exam/patch.ts";
 import type { Failure } from "../runtime/world.ts";
 
@@ -29,7 +30,7 @@ export interface SimulatorOptions {
 const HUNG_MS = 600_000;
 
 /** A child process that plays one run at a time. It keeps the optimized code, so its later runs are much faster. */
-export class Simulator implements Disposable {
+export class Simulator implements AsyncDisposable {
   readonly #options: SimulatorOptions;
   #child: ChildProcess | null = null;
 
@@ -65,7 +66,9 @@ export class Simulator implements Disposable {
     });
   }
 
-  [Symbol.dispose](): void {
-    this.#child?.kill("SIGKILL");
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#child?.kill("SIGKILL") === true) {
+      await once(this.#child, "exit");
+    }
   }
 }

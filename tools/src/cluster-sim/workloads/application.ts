@@ -33,6 +33,8 @@ export type Workload = (app: Application, random: SimRandom) => Promise<() => Pr
 export class Application {
   readonly cluster: Cluster;
   readonly activities: Activity[] = [];
+  /** Called with the subject of each successful call. */
+  onServed: (subject: string | undefined) => void = () => {};
   readonly #loops = new Set<Promise<void>>();
   #isStopped = false;
 
@@ -89,6 +91,7 @@ export class Application {
       const result = await work();
       if (activity !== null) {
         activity.servedMs = Math.max(activity.servedMs, startMs);
+        this.onServed(activity.needs[0]);
       }
       return { startMs, endMs: this.nowMs, outcome: "ok", result };
     } catch (error) {

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@dt/mq";
 import { checkJobs } from "../../queue-histories/check-jobs.ts";
 import type { AddEvent, RunEvent } from "../../queue-histories/job-event.ts";
+import { sample } from "../cluster/nemesis.ts";
 import { createTopic, drawReplicas } from "../operator/groups.ts";
 import type { Call, Workload } from "./application.ts";
 
@@ -22,10 +23,7 @@ export const jobs: Workload = async (app, random) => {
     delayed: { delayMs: 2000 },
     "one-attempt": { maxTries: 1 },
   };
-  const kinds = (["plain", "failing", "delayed", "one-attempt"] as const).slice(
-    0,
-    random.int(2, 4),
-  );
+  const kinds = sample(random, ["plain", "failing", "delayed", "one-attempt"] as const, 2);
   await createTopic(cluster, TOPIC, random.int(1, 2), drawReplicas(cluster, random));
   const open = async () =>
     (await connect(cluster.endpoints, app.options(random))).topic<string>(TOPIC).queue("main");
