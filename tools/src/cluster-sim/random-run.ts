@@ -5,10 +5,13 @@ import { damageDisk } from "./cluster/damage.ts";
 import { FAULTS } from "./cluster/faults.ts";
 import { drawLayout } from "./cluster/layout.ts";
 import { Nemesis, sample } from "./cluster/nemesis.ts";
+import { discardDatabases } from "./node/sqlite.ts";
 import { install } from "./operator/nodes.ts";
 import { PROCEDURES } from "./operator/procedures.ts";
 import { Violation, type World } from "./runtime/world.ts";
-import { requireService, underLoad, WORKLOADS } from "./workloads/workloads.ts";
+import { KAFKA_SETTINGS } from "./workloads/kafka.ts";
+import { hostService } from "./workloads/service.ts";
+import { BASIC_WORKLOADS, requireService, underLoad, WORKLOADS } from "./workloads/workloads.ts";
 
 const EPISODES = 5;
 /** Whether each makes reads fail. */
@@ -21,20 +24,33 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
     throw new Violation("usage", `--focus takes some of ${all.join()}`);
   }
   const random = world.random("run");
-  const choose = <T extends object>(table: T, count: number): (keyof T & string)[] => {
+  const choose = <T extends object>(
+    table: T,
+    count: number,
+    pool: object = table,
+    extras: string[] = [],
+  ): (keyof T & string)[] => {
     const names = Object.keys(table) as (keyof T & string)[];
-    const drawn: readonly string[] = sample(random, names, count);
+    const drawn = [...sample(random, Object.keys(pool), count), ...extras];
     const wanted = names.some((name) => focus.includes(name)) ? focus : drawn;
     return names.filter((name) => wanted.includes(name));
   };
   const faults = choose(FAULTS, random.int(1, 6));
   const procedures = choose(PROCEDURES, random.int(2, 5));
-  const workloads = choose(WORKLOADS, random.int(2, 4));
+  const extras = ["kafka", "service"].filter((name) => world.random(`with ${name}`).chance(1 / 7));
+  const workloads = choose(WORKLOADS, random.int(2, 4), BASIC_WORKLOADS, extras);
   // Damage to the only surviving copy would be a real loss.
   const [damage] = choose(DAMAGES, Number(!procedures.includes("recover") && random.chance(0.25)));
   const damagedEpisode = random.int(1, EPISODES - 1);
 
-  const cluster = new Cluster(world, drawLayout(random));
+  const layout = drawLayout(random);
+  const settings = { ...layout.settings, ...(workloads.includes("kafka") && KAFKA_SETTINGS) };
+  const cluster = new Cluster(world, { ...layout, settings });
+  // An aborted run leaves its databases.
+  discardDatabases();
+  if (workloads.includes("service")) {
+    hostService(cluster);
+  }
   const nemesis = new Nemesis(cluster, faults);
   cluster.maxLevel = procedures.includes("level") ? KNOWN_LEVEL - 1 : undefined;
   world.tell(`${JSON.stringify(cluster.layout)} with ${workloads.join()}`);
@@ -60,5 +76,5 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
       }
       await requireService(app);
     }
-  });
+  }).finally(discardDatabases);
 }

@@ -1,6 +1,7 @@
 // `node:fs` on the disk of the current process. The product's `nodeFileSystem` and its directory lock run on it unchanged.
 import { constants, readFileSync as readRealFile } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { Readable } from "node:stream";
 import type { DiskInode } from "@dt/raft-log-file/internal";
 import { current, systemError } from "../runtime/context.ts";
 import type { Disk, DiskNode, OpenFile } from "../runtime/disk.ts";
@@ -162,6 +163,20 @@ async function rm(path: string, options: Options = {}): Promise<void> {
   }
 }
 
+function rmSync(path: string, options: Options = {}): void {
+  const node = disk().find(path);
+  if (options.recursive === true && node !== undefined && "names" in node) {
+    [...node.names.keys()].forEach((name) => rmSync(join(path, name), options));
+  }
+  if (options.force !== true || node !== undefined) {
+    disk().remove(path);
+  }
+}
+
+async function* chunksOf(path: string): AsyncGenerator<Buffer | string> {
+  yield await delayed(readFileSync)(path);
+}
+
 function handleOf(fd: number): object {
   return {
     close: delayed(() => closeSync(fd)),
@@ -181,7 +196,14 @@ export const FS_PROMISES: object = {
   mkdir: delayed(mkdirSync),
   readdir: delayed(readdirSync),
   readFile: delayed(readFileSync),
-  writeFile: delayed(writeFileSync),
+  writeFile: delayed(
+    (path: string, content: string | Buffer | AsyncIterable<Buffer>, options?: Options) =>
+      typeof content === "object" && Symbol.asyncIterator in content
+        ? Readable.from(content)
+            .toArray()
+            .then((chunks) => writeFileSync(path, Buffer.concat(chunks), options))
+        : writeFileSync(path, content, options),
+  ),
   stat: delayed(statSync),
   lstat: delayed(statSync),
   rename: delayed((from: string, to: string) => disk().rename(from, to)),
@@ -204,8 +226,10 @@ export const FS: object = {
   mkdirSync,
   openSync,
   readFileSync,
+  rmSync,
   statSync,
   writeFileSync,
+  createReadStream: (path: string) => Readable.from(chunksOf(path)),
   fsyncSync: (descriptor: number) => beginSync(opened(descriptor).node)(),
   mkdtempSync: (prefix: string) => mkdirSync(prefix + current().world.nextId()),
   writeSync(_stdout: number, bytes: Buffer): number {

@@ -1,11 +1,17 @@
 import real from "node:process";
 import { current, running } from "../runtime/context.ts";
 import { CRYPTO, fraction } from "./crypto.ts";
+import { SQLITE } from "./sqlite.ts";
 import { PERFORMANCE, TIMERS, uptimeMs, wallMs } from "./time.ts";
 
 export const realImmediate: typeof setImmediate = setImmediate;
 
 const output = { write: (text: string): void => current().onOutput(text) };
+
+function hrtime([seconds, nanos]: [number, number] = [0, 0]): number[] {
+  const elapsed = Math.round(uptimeMs() * 1e6) - seconds * 1e9 - nanos;
+  return [Math.floor(elapsed / 1e9), elapsed % 1e9];
+}
 
 export const PROCESS: object = {
   env: {},
@@ -19,7 +25,9 @@ export const PROCESS: object = {
   stdout: output,
   stderr: output,
   report: { getReport: () => ({ header: { glibcVersionRuntime: "2" } }) },
-  hrtime: { bigint: () => BigInt(Math.round(uptimeMs() * 1e6)) },
+  hrtime: Object.assign(hrtime, { bigint: () => BigInt(Math.round(uptimeMs() * 1e6)) }),
+  getBuiltinModule: (name: string) =>
+    name === "node:sqlite" ? SQLITE : current().world.fail("not-simulated", name),
   get pid(): number {
     return running?.pid ?? 0;
   },

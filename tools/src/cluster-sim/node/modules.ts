@@ -1,3 +1,4 @@
+import { EventEmitter } from "node:events";
 import real from "node:process";
 import { Duplex } from "node:stream";
 import zlib from "node:zlib";
@@ -10,6 +11,20 @@ import { NET } from "./sockets.ts";
 import { PERFORMANCE, TIMER_PROMISES, TIMERS } from "./time.ts";
 
 const compressors = Object.entries(zlib).filter(([name]) => name.endsWith("Sync"));
+
+/** The watchdog's thread reports that it runs. It has nothing to detect, because a method takes no virtual time. */
+class Worker extends EventEmitter {
+  constructor(program: URL | string) {
+    super();
+    if (!String(program).endsWith("/watchdog-thread.js")) {
+      missing("worker_threads.Worker")();
+    }
+    setImmediate(() => this.emit("message"));
+  }
+
+  postMessage(): void {}
+  unref(): void {}
+}
 
 const MODELS: Readonly<Record<string, object>> = {
   crypto: CRYPTO,
@@ -31,6 +46,7 @@ const MODELS: Readonly<Record<string, object>> = {
   // The CLI tries TLS to explain a closed connection. No simulated port accepts it.
   tls: { connect: () => new Duplex().destroy() },
   v8: { getHeapStatistics: () => ({ heap_size_limit: 2 ** 32 }) },
+  worker_threads: { Worker },
   zlib: {
     crc32: zlib.crc32,
     ...Object.fromEntries(compressors),

@@ -4,13 +4,17 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { Violation } from "../runtime/world.ts";
 import { Application } from "./application.ts";
 import { jobs } from "./jobs.ts";
+import { kafka } from "./kafka.ts";
 import { keys } from "./keys.ts";
 import { locks } from "./locks.ts";
 import { messages } from "./messages.ts";
 import { permissions } from "./permissions.ts";
+import { service } from "./service.ts";
 import { settings } from "./settings.ts";
 
-export const WORKLOADS = { messages, jobs, keys, locks, settings, permissions };
+export const BASIC_WORKLOADS = { messages, jobs, keys, locks, settings, permissions };
+/** The others need servers that are installed for them. */
+export const WORKLOADS = { ...BASIC_WORKLOADS, kafka, service };
 
 /** Runs `script` under workloads, and then makes all final checks. */
 export async function underLoad(

@@ -1,0 +1,121 @@
+import { createRequire } from "node:module";
+import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "@dt/codec/internal";
+import type * as KafkaJs from "kafkajs";
+import type { Cluster } from "../cluster/cluster.ts";
+import { CONFIG, COORDINATOR } from "../cluster/groups.ts";
+import { sample } from "../cluster/nemesis.ts";
+import { createTopic, drawReplicas } from "../operator/groups.ts";
+import { current } from "../runtime/context.ts";
+import type { Activity, Application, Workload } from "./application.ts";
+import { TopicHistory } from "./topic-history.ts";
+
+const TOPIC = "orders";
+const GROUP = "kafka-group";
+const PORT = 9092;
+/** The servers need these in `Layout.settings`. */
+export const KAFKA_SETTINGS = { kafka: { listen: { host: "0.0.0.0", port: PORT } } };
+
+const require = createRequire(import.meta.url);
+const log = (error: unknown): void => current().onOutput(messageOf(error));
+
+/** Idempotent producers and a consumer group of kafkajs. Each is replaced only when it gives up. */
+export const kafka: Workload = async (app, random) => {
+  const { cluster } = app;
+  const history = new TopicHistory(app, TOPIC);
+  const partitions = random.int(1, 2);
+  await createTopic(cluster, TOPIC, partitions, drawReplicas(cluster, random));
+  for (let partition = 0; partition < partitions; partition++) {
+    await app
+      .spawn(`kafka-producer-${partition}`)
+      .run(() => produce(app, history, partition, () => app.newValue(random)));
+  }
+  // Faults begin when the group has read each partition. With committed offsets, it needs no restart after a restore or a recovery.
+  const reads = Array.from({ length: partitions }, (_, partition) =>
+    app.activity(`Kafka reads of partition ${partition}`, TOPIC, COORDINATOR, CONFIG),
+  );
+  for (const name of ["kafka-member-1", "kafka-member-2"].slice(random.int(0, 1))) {
+    void app.spawn(name).run(async () => {
+      for (;;) {
+        const consumer = clientOf(cluster).consumer({
+          groupId: GROUP,
+          sessionTimeout: 6000,
+          rebalanceTimeout: 3000,
+          heartbeatInterval: 1000,
+          maxWaitTimeInMs: 1000,
+          retry: { retries: 2, restartOnFailure: async () => false },
+        });
+        consumer.on(consumer.events.GROUP_JOIN, ({ payload }) =>
+          payload.memberAssignment[TOPIC]?.forEach((each) => history.onAssigned(name, each)),
+        );
+        const crashed = new Promise((resolve) => consumer.on(consumer.events.CRASH, resolve));
+        const eachMessage: KafkaJs.EachMessageHandler = async ({ partition, message }) => {
+          const position = { partition, offset: Number(message.offset) };
+          history.onRead(name, position, String(message.value), GROUP);
+          (reads[partition] as Activity).servedMs = app.nowMs;
+        };
+        await consumer
+          .subscribe({ topic: TOPIC, fromBeginning: true })
+          .then(() => consumer.run({ eachMessage }))
+          .then(() => crashed, log);
+        consumer.disconnect().catch(log);
+        await sleep(500);
+      }
+    });
+  }
+  return () => history.check();
+};
+
+function produce(
+  app: Application,
+  history: TopicHistory,
+  partition: number,
+  newValue: () => string,
+): void {
+  const activity = app.activity(`Kafka sends to partition ${partition}`, TOPIC, CONFIG);
+  const open = (): KafkaJs.Producer =>
+    clientOf(app.cluster).producer({ idempotent: true, retry: { retries: 3 } });
+  let producer = open();
+  app.repeat(500, async () => {
+    const [value, startMs] = [newValue(), app.nowMs];
+    try {
+      await producer.connect();
+      const [sent] = await producer.send({
+        topic: TOPIC,
+        timeout: 3000,
+        messages: [{ partition, value }],
+      });
+      const result = { partition, offset: Number(sent?.baseOffset) };
+      history.onSent("producer", value, { startMs, endMs: app.nowMs, outcome: "ok", result });
+      activity.servedMs = startMs;
+    } catch (error) {
+      log(error);
+      history.onSent("producer", value, { startMs, endMs: app.nowMs, outcome: "unknown" });
+      // kafkajs would give the next message the same sequence number.
+      producer.disconnect().catch(log);
+      producer = open();
+    }
+  });
+}
+
+/** Only the runs that use kafkajs load it. */
+function clientOf(cluster: Cluster): KafkaJs.Kafka {
+  const { Kafka, logLevel } = require("kafkajs") as typeof KafkaJs;
+  // Each connection would poll every millisecond for the end of throttling, which dt does not use.
+  const queue = require("kafkajs/src/network/requestQueue") as { prototype: object };
+  Reflect.set(queue.prototype, "scheduleCheckPendingRequests", () => {});
+  const { user: username, password = "" } = cluster.login("app");
+  return new Kafka({
+    // The operator removes abandoned nodes from this list.
+    brokers: () =>
+      sample(current().random, cluster.machines, Infinity).map(({ name }) => `${name}:${PORT}`),
+    ...(username !== undefined && { sasl: { mechanism: "scram-sha-256", username, password } }),
+    requestTimeout: 4000,
+    retry: { retries: 1, maxRetryTime: 1000 },
+    logLevel: logLevel.ERROR,
+    logCreator:
+      () =>
+      ({ log: { message, broker = "", error = "" } }) =>
+        log(`${broker} ${message} ${error}`),
+  });
+}
