@@ -69,10 +69,14 @@ test("the manifests match the Kubernetes schema", () => {
   expect(mistakes).toContain("Type 'string' is not assignable to type 'number'");
 });
 
-test("actionlint accepts the hosted CI workflow", needsPrograms("actionlint"), () => {
-  const result = spawnSync("actionlint", [".github/workflows/ci.yaml"], {
-    cwd: ROOT,
-    encoding: "utf8",
-  });
+test("actionlint accepts the hosted workflows", needsPrograms("actionlint"), () => {
+  const result = spawnSync(
+    "actionlint",
+    [".github/workflows/ci.yaml", ".github/workflows/simulation.yaml"],
+    {
+      cwd: ROOT,
+      encoding: "utf8",
+    },
+  );
   expect(result).toMatchObject({ status: 0, stdout: "" });
 });

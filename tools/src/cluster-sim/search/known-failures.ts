@@ -61,7 +61,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
   {
     id: "unreadable-sector-stalls-consumers",
     failure:
-      /a new consumer cannot read|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
+      /a new consumer cannot read|never finished|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
     story: /a read of the bad sector fails/u,
     focus: ["messages", "bad-sector", "balance"],
     seed: 1,

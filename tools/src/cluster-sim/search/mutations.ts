@@ -1,0 +1,89 @@
+import type { Patch } from "../../exam/patch.ts";
+import { explains, type Finding } from "./known-failures.ts";
+import { Simulator } from "./simulator.ts";
+
+/** A fault that patches put into the built product. */
+export interface Mutation extends Finding {
+  readonly patches: readonly Patch[];
+}
+
+/** Faults that were fixed, and a few that show that a safety check can fail. */
+export const MUTATIONS: readonly Mutation[] = [
+  {
+    id: "concurrent-joins-remove-a-node",
+    patches: [{ file: "raft/node/admin/group-admin.js", find: "options.only", replace: "[]" }],
+    failure: /^convergence: \S+ (is not a member|stays an observer)/u,
+    focus: ["keys", "balance"],
+    seed: 1,
+  },
+  {
+    id: "interrupted-creation-blocks-the-topic",
+    patches: [{ file: "cli/mq/topic-commands.js", find: "createOrResume", replace: "create" }],
+    failure: /DT_MQ_TOPIC_UNKNOWN/u,
+    focus: ["keys", "topic"],
+    seed: 1,
+  },
+  {
+    id: "power-loss-removes-a-restore",
+    patches: [
+      {
+        file: "cluster/backup/new-directory.js",
+        find: "first !== undefined &&",
+        replace: "false &&",
+      },
+    ],
+    failure: /^convergence: /u,
+    focus: ["keys", "restore", "power"],
+    seed: 1,
+  },
+  {
+    id: "replica-reads-are-stale",
+    patches: [
+      { file: "kv/client/client-options.js", find: "? FLAG_REPLICA", replace: "? FLAG_STALE" },
+    ],
+    failure: /^keys: .* is not linearizable/u,
+    focus: ["keys", "partition", "balance"],
+    seed: 1,
+  },
+  {
+    id: "permissions-are-ignored",
+    patches: [
+      {
+        file: "cluster/node/start-node.js",
+        find: "security.hasAllPermissions(caller)",
+        replace: "true",
+      },
+    ],
+    failure: /^permissions: /u,
+    focus: ["permissions", "balance"],
+    seed: 1,
+  },
+  {
+    id: "a-plan-hides-its-loss",
+    patches: [
+      {
+        file: "cli/cluster/recover-command.js",
+        find: "after entry ${index}",
+        replace: "after entry ${index + 1000}",
+      },
+    ],
+    failure: /^messages: .*(never read|holds both)/u,
+    focus: ["messages", "recover", "reset"],
+    seed: 1,
+  },
+];
+
+/** Returns the first of `count` seeds that shows the fault, or null. */
+export async function searchFor(
+  finding: Finding | Mutation,
+  count: number,
+): Promise<number | null> {
+  await using simulator = new Simulator("patches" in finding ? { patches: finding.patches } : {});
+  for (let seed = finding.seed; seed < finding.seed + count; seed++) {
+    const result = await simulator.run({ seed, focus: finding.focus });
+    if (result.failures.some((failure) => explains(finding, failure, result))) {
+      return seed;
+    }
+  }
+  return null;
+}
