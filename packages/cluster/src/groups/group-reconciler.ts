@@ -450,11 +450,14 @@ export class GroupReconciler {
       await this.#parts.records.purge(groupId);
     } else {
       await this.#parts.records.remove(groupId);
+      // After a restart, the metadata may show only later that this was a partition.
+      this.#parts.records.remains.add(groupId);
     }
     replica.record = null;
     replica.group = null;
     replica.isLeading = false;
     this.#parts.logger.info({ groupId }, "group removed and its data deleted");
+    this.#checkRemains(groupId);
   }
 
   /** Stops a replica once a voter has confirmed that this node was removed, or if it never was a member. */

@@ -7,8 +7,11 @@ import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.
 export const SCENARIOS: Scenarios = {
   async "pods that join at the same time all become voters"(world) {
     const cluster = await startCluster(world, { hasPods: true });
+    // Each pod waits for the silent node's report, so all derive their changes from the same members.
+    world.after(10_000, inject(cluster, "silence", cluster.machines.slice(2)));
     for (let count = 0; count < 4; count++) {
       cluster.start(cluster.addMachine());
+      await world.sleep(200);
     }
     await settle(cluster);
     assert.equal(groupsOn(cluster.machines)[0].voters.length, 7);

@@ -1,10 +1,31 @@
 import assert from "node:assert/strict";
-import { missingReplicas, settle } from "../../../src/cluster-sim/checks/convergence.ts";
+import {
+  checkAtRest,
+  missingReplicas,
+  settle,
+} from "../../../src/cluster-sim/checks/convergence.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
+import { DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
 import { KILLED } from "../../../src/cluster-sim/runtime/sim-process.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 
 export const SCENARIOS: Scenarios = {
+  async "nodes that crash while they delete a partition leave no directory"(world) {
+    const cluster = await startCluster(world);
+    await cluster.complete("mq topic create orders");
+    await settle(cluster);
+    const record = `${DATA_DIR}/${groupsOn(cluster.machines).at(-1)?.groupId}/group.json`;
+    const deleting = cluster.dt("mq topic delete orders --yes");
+    while (!cluster.machines.some(({ disk }) => disk.file(record).content().includes("removing"))) {
+      await world.sleep(0.05);
+    }
+    inject(cluster, "kill", cluster.machines)();
+    await deleting;
+    await settle(cluster);
+    await checkAtRest(cluster);
+  },
+
   async "a rerun of dt mq topic create completes a creation that was killed"(world) {
     const cluster = await startCluster(world);
     const creating = cluster.dt("mq topic create orders");
