@@ -5,7 +5,6 @@ import { damageDisk } from "./cluster/damage.ts";
 import { FAULTS } from "./cluster/faults.ts";
 import { drawLayout } from "./cluster/layout.ts";
 import { Nemesis, sample } from "./cluster/nemesis.ts";
-import { discardDatabases } from "./node/sqlite.ts";
 import { install } from "./operator/nodes.ts";
 import { PROCEDURES } from "./operator/procedures.ts";
 import { Violation, type World } from "./runtime/world.ts";
@@ -46,8 +45,6 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
   const layout = drawLayout(random);
   const settings = { ...layout.settings, ...(workloads.includes("kafka") && KAFKA_SETTINGS) };
   const cluster = new Cluster(world, { ...layout, settings });
-  // An aborted run leaves its databases.
-  discardDatabases();
   if (workloads.includes("service")) {
     hostService(cluster);
   }
@@ -76,5 +73,5 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
       }
       await requireService(app);
     }
-  }).finally(discardDatabases);
+  });
 }

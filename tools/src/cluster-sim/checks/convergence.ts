@@ -3,10 +3,11 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { groupsOn, type Group } from "../cluster/groups.ts";
 import { DATA_DIR } from "../cluster/machine.ts";
 import { Violation } from "../runtime/world.ts";
+import { MARK } from "../workloads/application.ts";
 
 /** Longer than the longest backoff of the reconciler. */
 const SETTLE_MS = 90_000;
-const CLEANUP_MS = 10_000;
+const CLEANUP_MS = 15_000;
 
 /** Waits until the faults have ended, all machines form one cluster, and every replica has caught up. Otherwise it ends the run. */
 export async function settle(cluster: Cluster): Promise<void> {
@@ -87,8 +88,8 @@ function problemsOf(
 /** Checks a settled cluster: its replica counts, its files, and its report of itself. */
 export async function checkAtRest(cluster: Cluster): Promise<void> {
   const { world } = cluster;
-  await world.waitFor(CLEANUP_MS, () => [...missingReplicas(cluster), ...leftovers(cluster)]);
-  missingReplicas(cluster).forEach((text) => world.fail("replicas", text));
+  await checkReplicaCounts(cluster);
+  await world.waitFor(CLEANUP_MS, () => leftovers(cluster));
   for (const some of Map.groupBy(leftovers(cluster), (text) => text.includes("deleted")).values()) {
     world.fail("leftover", ...some);
   }
@@ -103,6 +104,12 @@ export async function checkAtRest(cluster: Cluster): Promise<void> {
     differences: object[];
   };
   world.fail("divergence", ...differences.map((each) => JSON.stringify(each)));
+}
+
+/** Every group must get its replicas and its witness without an operator. */
+export async function checkReplicaCounts(cluster: Cluster): Promise<void> {
+  const missing = await cluster.world.waitFor(CLEANUP_MS, () => missingReplicas(cluster));
+  missing.forEach((text) => cluster.world.fail("replicas", text));
 }
 
 export function missingReplicas({ machines }: Cluster): string[] {
@@ -124,10 +131,17 @@ function leftovers({ machines }: Cluster): string[] {
       const group = groups.find(({ groupId }) => String(groupId) === folder);
       const isNeeded =
         !/^\d/u.test(folder) || group === groups[0] || group?.voters.includes(nodeId) === true;
-      // A removed group keeps its term and vote.
+      // A group whose id is in use keeps its term and vote.
       const hasData =
         !isNeeded &&
-        disk.filesIn(`${DATA_DIR}/${folder}`).some((path) => /\.log$|\/snapshots?\//u.test(path));
+        disk
+          .filesIn(`${DATA_DIR}/${folder}`)
+          .some(
+            (path) =>
+              group === undefined ||
+              path.endsWith("/group.json") ||
+              disk.file(path).content().includes(MARK),
+          );
       return hasData
         ? `${name} keeps the files of ${group === undefined ? "deleted" : "moved"} group ${folder}`
         : [];

@@ -3,6 +3,7 @@ import { settle } from "../checks/convergence.ts";
 import { CLUSTER_ID, type Cluster } from "../cluster/cluster.ts";
 import { DATA_DIR } from "../cluster/machine.ts";
 import { Disk } from "../runtime/disk.ts";
+import { Violation } from "../runtime/world.ts";
 import { balance } from "./nodes.ts";
 
 export interface Backup {
@@ -32,11 +33,14 @@ export async function saveBackup(cluster: Cluster, isOffline: boolean): Promise<
     `backup save ${file} --messages all ${flags.join(" ")}`,
     /already exists/u,
   );
-  const { state } = JSON.parse(
+  const { state, leftOut } = JSON.parse(
     (await cluster.complete(`backup verify ${file} -o json`)).stdout,
-  ) as { state: string };
+  ) as { state: string; leftOut: unknown };
   if (state !== "good") {
-    world.fail("honesty", `dt backup save succeeded, but the file is ${state}`);
+    throw new Violation(
+      "honesty",
+      `dt backup save${isOffline ? " --data" : ""} succeeded, but the file is ${state}: ${JSON.stringify(leftOut)}`,
+    );
   }
   machines.forEach((machine) => machine.start());
   return { file, startMs };

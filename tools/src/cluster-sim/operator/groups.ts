@@ -1,7 +1,7 @@
 // The procedures for topics and other groups.
 import { connect } from "@dt/mq";
 import type { SimRandom } from "@dt/raft/testing";
-import { nameOf, settle } from "../checks/convergence.ts";
+import { checkReplicaCounts, nameOf, settle } from "../checks/convergence.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { groupsOn, type Group } from "../cluster/groups.ts";
 
@@ -42,6 +42,7 @@ export async function recreateTopic(
   }
   cluster.onStep = null;
   await settle(cluster);
+  await checkReplicaCounts(cluster);
   const offsets = await cluster.program(async () => {
     const producer = (await connect(cluster.endpoints, cluster.login("app"))).producer();
     return Promise.all(
@@ -76,12 +77,14 @@ export async function recreateTree(cluster: Cluster, random: SimRandom): Promise
   await cluster.complete(`kv put key value --store ${TREE_ID}`);
 }
 
+/** `groups` are all groups of one subject. */
 export async function resize(
   cluster: Cluster,
-  { subject, entry }: Group,
+  groups: readonly [Group, ...Group[]],
   count: number,
 ): Promise<void> {
-  const ids = groupsOf(cluster, subject).map(({ groupId }) => groupId);
+  const [{ subject, entry }] = groups;
+  const ids = groups.map(({ groupId }) => groupId);
   await cluster.complete(
     `cluster set-replicas ${count} ${entry?.kind === "partition" ? `--topic ${subject}` : `--group ${ids.join()}`} --yes`,
   );

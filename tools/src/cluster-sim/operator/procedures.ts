@@ -1,7 +1,7 @@
 import type { SimRandom } from "@dt/raft/testing";
 import { settle } from "../checks/convergence.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { groupsOn } from "../cluster/groups.ts";
+import { groupsOn, type Group } from "../cluster/groups.ts";
 import { sample } from "../cluster/nemesis.ts";
 import { restoreBackup, saveBackup } from "./backup.ts";
 import { drawReplicas, recreateTopic, recreateTree, resize } from "./groups.ts";
@@ -24,10 +24,14 @@ export const PROCEDURES = {
   },
   tree: (cluster, random) => cluster.machines.length > 2 && (() => recreateTree(cluster, random)),
   resize(cluster, random) {
-    const [, ...groups] = groupsOn(cluster.machines);
+    const [, ...groups] = Map.groupBy(
+      groupsOn(cluster.machines),
+      ({ subject }) => subject,
+    ).values();
     return (
       groups.length > 0 &&
-      (() => resize(cluster, random.pick(groups), drawReplicas(cluster, random)))
+      (() =>
+        resize(cluster, random.pick(groups) as [Group, ...Group[]], drawReplicas(cluster, random)))
     );
   },
   add: (cluster, random) =>

@@ -8,6 +8,7 @@ import { inject } from "../cluster/faults.ts";
 import { groupsOn, hasQuorum, replicasOn, type Group } from "../cluster/groups.ts";
 import { DATA_DIR, type Machine } from "../cluster/machine.ts";
 import { Disk } from "../runtime/disk.ts";
+import { Violation } from "../runtime/world.ts";
 import { addNode, balance, replaceNode } from "./nodes.ts";
 
 const SAMPLE_MS = 200;
@@ -197,6 +198,10 @@ async function recoverOffline(cluster: Cluster, disaster: Disaster): Promise<voi
     if (machine === first || flags.length > 0) {
       const line = `${base} ${flags.join(" ")}`;
       const { stdout } = await cluster.dt(line, machine);
+      const [unusable] = /^\d+ .*unusable here.*/mu.exec(stdout) ?? [];
+      if (unusable !== undefined) {
+        throw new Violation("honesty", `the plan rejects an intact replica: ${unusable}`);
+      }
       rowsOf(stdout).forEach(({ groupId, index }) => disaster.accept(groupId, index));
       await cluster.complete(`${line} --confirm "${sentenceIn(stdout)}"`, undefined, machine);
     }

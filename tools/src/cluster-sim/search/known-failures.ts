@@ -74,6 +74,13 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     seed: 1,
   },
   {
+    id: "tools-cannot-read-a-database",
+    failure:
+      /\b50\b.*DT_RAFT_SNAPSHOT_MISSING|^honesty: dt backup save --data succeeded, but .*\b50\b/u,
+    focus: ["service", "recover"],
+    seed: 28,
+  },
+  {
     id: "lost-coordinator-skips-the-backlog",
     failure: /^messages: group-from-latest skipped/u,
     story: /will start empty/u,

@@ -1,5 +1,6 @@
 // The process behind a `Simulator`. The product must load after `simulateNode`.
 import process from "node:process";
+import { discardDatabases } from "../node/sqlite.ts";
 import { simulateNode } from "../runtime/loader.ts";
 import type { Scenarios } from "../scenario.ts";
 import { startCoverage } from "./coverage.ts";
@@ -31,6 +32,7 @@ async function run({
   process.on("uncaughtException", abort);
   await world.play(() => script(world, focus));
   process.off("uncaughtException", abort);
+  discardDatabases();
   const { failures, story, digest, nowMs } = world;
   return { failures, story, digest, virtualMs: nowMs, lines: await takeCoverage?.() };
 }
