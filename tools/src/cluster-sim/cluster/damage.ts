@@ -24,6 +24,8 @@ export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: bo
   cluster.world.tell(
     `fault: ${isUnreadable ? "bad-sector" : "corruption"} of ${machine.name} at byte ${position} of ${path}`,
   );
+  // A node that finds corruption in the config group exits, and repairs it at the next start.
+  machine.mayExitUntilMs = path.startsWith(`${DATA_DIR}/1/`) ? Infinity : machine.mayExitUntilMs;
   if (isUnreadable) {
     machine.disk.badSectors.set(file.number, position);
   } else {

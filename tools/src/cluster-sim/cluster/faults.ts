@@ -28,8 +28,9 @@ function resetConnections({ process }: Machine): Heal {
 
 /** The server may exit, also shortly after the fault. */
 function permitExit(victim: Machine): Heal {
+  const before = victim.mayExitUntilMs;
   victim.mayExitUntilMs = Infinity;
-  return () => void (victim.mayExitUntilMs = victim.world.nowMs + 15_000);
+  return () => void (victim.mayExitUntilMs = Math.max(before, victim.world.nowMs + 15_000));
 }
 
 /** The faults that end without an operator. A machine has one of them at a time. */

@@ -18,19 +18,19 @@ export const KNOWN_FAILURES: readonly Finding[] = [
   {
     id: "moved-replica-frees-no-space",
     failure: /^leftover: \S+ keeps the files of moved/u,
-    focus: ["resize"],
+    focus: ["jobs", "resize"],
     seed: 1,
   },
   {
     id: "topic-created-in-restart-lacks-replica",
     failure: /^replicas: .* since its creation/u,
-    focus: ["topic", "kill"],
+    focus: ["keys", "topic", "kill"],
     seed: 1,
   },
   {
     id: "drain-succeeds-without-draining",
     failure: /^honesty: dt cluster drain succeeded/u,
-    focus: ["drain", "kill"],
+    focus: ["jobs", "drain", "power"],
     seed: 1,
   },
   {
@@ -49,13 +49,13 @@ export const KNOWN_FAILURES: readonly Finding[] = [
   {
     id: "leader-that-cannot-replicate-stays",
     failure: /^liveness: unavailable during mtu/u,
-    focus: ["mtu"],
+    focus: ["keys", "mtu", "zones"],
     seed: 1,
   },
   {
     id: "dead-name-blocks-healthy-members",
     failure: /^liveness: unavailable during dead-name/u,
-    focus: ["dead-name"],
+    focus: ["keys", "dead-name", "zones"],
     seed: 1,
   },
   {
@@ -70,7 +70,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     id: "job-discarded-without-running",
     failure:
       /^jobs: (one-attempt job \S+ was acknowledged but never finished(; )?)+(and \d+ more)?$/u,
-    focus: ["jobs", "power"],
+    focus: ["jobs", "power", "zones"],
     seed: 1,
   },
   {
