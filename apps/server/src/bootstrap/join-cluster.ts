@@ -38,7 +38,7 @@ export async function allocateNodeId(
     // A record has a node's first address, and the node may have moved since.
     const elsewhere = members.filter((member) => !isHere(member)).map((member) => member.nodeId);
     const gone = replaces.filter((id) => !elsewhere.includes(id));
-    const record = { host, port, replaces: [...new Set(gone)], isJoining: true };
+    const record = { host, port, replaces: [...new Set(gone)], next: "vote" as const };
     return (await records.give(nodeId, record)) ? nodeId : null;
   });
 }
@@ -62,19 +62,16 @@ export async function joinCluster(
       if (record !== undefined) {
         const admin = new ClusterAdmin(raft, { timeoutMs: TRY_MS });
         const node = { nodeId, host, port };
-        const isResumed =
-          record.isJoining === true &&
-          (await admin.status()).nodes.some((each) => each.nodeId === nodeId);
-        if (isResumed) {
+        if (record.next === "vote") {
           // An interrupted attempt can leave an observer, which `takePlaces` does not treat as new.
+          await admin.freeAddress(node);
           await admin.addNode(node);
+          await records.update(nodeId, { ...record, next: "replicas" });
         }
         await admin.takePlaces(node, record.replaces);
-        if (isResumed) {
+        if (record.next !== undefined) {
           await admin.widen();
-        }
-        if (record.isJoining === true) {
-          await records.endJoin(nodeId, record);
+          await records.update(nodeId, { ...record, next: undefined });
         }
       }
       return nodeId;

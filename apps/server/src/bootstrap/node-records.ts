@@ -11,8 +11,8 @@ const RECORD = z.object({
   port: z.int(),
   /** Nodes that had this address before, and that this node replaces. */
   replaces: z.array(z.int()),
-  /** The node has not become a voter with its replicas yet. Afterwards, an operator may make it an observer. */
-  isJoining: z.boolean().optional(),
+  /** What an unfinished join must get next. After its vote, an operator may make the node an observer. */
+  next: z.enum(["vote", "replicas"]).optional(),
 });
 
 export type NodeRecord = Readonly<z.output<typeof RECORD>>;
@@ -42,8 +42,8 @@ export class NodeRecords {
     }
   }
 
-  async endJoin(nodeId: number, record: NodeRecord): Promise<void> {
-    await this.#tree.put(`${NODES}/${nodeId}`, JSON.stringify({ ...record, isJoining: undefined }));
+  async update(nodeId: number, record: NodeRecord): Promise<void> {
+    await this.#tree.put(`${NODES}/${nodeId}`, JSON.stringify(record));
   }
 
   /** Returns false if the id was allocated concurrently. */

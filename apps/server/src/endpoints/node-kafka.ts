@@ -164,9 +164,7 @@ export class NodeKafka implements KafkaHost {
   }
 
   async createTopic(topic: WantedTopic, peer?: Caller): Promise<number> {
-    const { groups, replicas } = await new TopicAdmin(this.#node.client(peer)).createOrResume(
-      topic,
-    );
+    const { groups, replicas } = await new TopicAdmin(this.#node.client(peer)).create(topic);
     await this.#untilLed(topic.name, groups);
     return replicas;
   }

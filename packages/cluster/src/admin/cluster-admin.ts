@@ -243,16 +243,7 @@ export class ClusterAdmin {
    * also receives the missing replicas of under-replicated groups. Idempotent. Rejects like `replaceNode`.
    */
   async takePlaces(node: Member, earlier: readonly number[]): Promise<void> {
-    for (;;) {
-      const { nodes } = await this.look();
-      const before = nodes.find((each) => isAt(each, node) && each.nodeId !== node.nodeId);
-      if (before === undefined) {
-        break;
-      }
-      // Two members cannot have the same address.
-      const target = targetWith(nodes.filter((each) => each !== before));
-      await this.#changeNodes(target, [before.nodeId]);
-    }
+    await this.freeAddress(node);
     const isNew = !isKnown(await this.look(), node.nodeId);
     if (isNew) {
       await this.addNode(node);
@@ -262,6 +253,20 @@ export class ClusterAdmin {
     }
     if (isNew) {
       await this.widen();
+    }
+  }
+
+  /** Removes the other members that have the address of `node` from the config group. @internal */
+  async freeAddress(node: Member): Promise<void> {
+    for (;;) {
+      const { nodes } = await this.look();
+      const before = nodes.find((each) => isAt(each, node) && each.nodeId !== node.nodeId);
+      if (before === undefined) {
+        break;
+      }
+      // Two members cannot have the same address.
+      const target = targetWith(nodes.filter((each) => each !== before));
+      await this.#changeNodes(target, [before.nodeId]);
     }
   }
 

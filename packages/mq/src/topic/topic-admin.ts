@@ -295,15 +295,11 @@ export class TopicAdmin {
    * waits for it. A creation that is still unfinished after the timeout counts as interrupted and is started again.
    */
   async ensure(topic: NewTopic): Promise<boolean> {
-    return (await this.#ensure(topic, false)) !== null;
-  }
-
-  /** Resolves with null if the topic exists. `acceptsInvalid` includes one whose entry is invalid. */
-  async #ensure(topic: NewTopic, acceptsInvalid: boolean): Promise<TopicEntry | null> {
     const { name } = topic;
     for (;;) {
       try {
-        return await this.create(topic);
+        await this.create(topic);
+        return true;
       } catch (error) {
         if (errorCode(error) !== "DT_MQ_TOPIC_EXISTS") {
           throw error;
@@ -316,25 +312,16 @@ export class TopicAdmin {
           now === null || now.entry instanceof MqError || now.entry.state !== "creating",
       });
       if (found?.entry instanceof MqError) {
-        return acceptsInvalid ? null : Promise.reject(found.entry);
+        throw found.entry;
       }
       if (found?.entry.state === "ready") {
-        return null;
+        return false;
       }
       // Such a topic has no messages yet. One that a third caller has started meanwhile gets its own timeout.
       if (found?.entry.state === "creating" && found.revision === before?.revision) {
         await this.#discardEntry(name, found.entry, found.revision);
       }
     }
-  }
-
-  /** Like `create`, but repeats an interrupted creation as `ensure` does. @internal */
-  async createOrResume(topic: NewTopic): Promise<TopicEntry> {
-    const entry = await this.#ensure(topic, true);
-    if (entry === null) {
-      throw new MqError({ code: "DT_MQ_TOPIC_EXISTS", topic: topic.name });
-    }
-    return entry;
   }
 
   /** `revision` is that of the topic's entry before it has partitions. */

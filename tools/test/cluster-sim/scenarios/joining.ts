@@ -1,10 +1,27 @@
 import assert from "node:assert/strict";
+import { GroupAdmin } from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 
 export const SCENARIOS: Scenarios = {
+  async "a pod that still waits for its replicas does not undo its demotion"(world) {
+    const cluster = await startCluster(world, { hasPods: true });
+    await cluster.program(async () => {
+      const admin = new GroupAdmin(new RaftClient({ endpoints: cluster.endpoints }));
+      await admin.add({ kind: "tree", members: [3], replicas: 3 });
+    });
+    inject(cluster, "kill", cluster.machines.slice(2));
+    const pod = cluster.addMachine();
+    cluster.start(pod);
+    await world.sleep(20_000);
+    await cluster.complete(`cluster add ${pod.member} --observer`);
+    await world.sleep(30_000);
+    assert.deepEqual(groupsOn(cluster.machines)[0].leader?.configuration.observers, [pod.nodeId]);
+  },
+
   async "pods that join at the same time all become voters"(world) {
     const cluster = await startCluster(world, { hasPods: true });
     // Each pod waits for the silent node's report, so all derive their changes from the same members.
