@@ -385,10 +385,10 @@ export class GroupAdmin {
     const status = await new RaftAdmin(this.#raft, groupId)
       .status({ timeoutMs: RESPONSE_MS })
       .catch(() => null);
-    const { voters = [], witnesses = [] } = status?.configuration ?? {};
+    const { voters = [], nextVoters = [], witnesses = [] } = status?.configuration ?? {};
     const replicas = voters.filter((id) => !witnesses.includes(id));
     const isDecided = status !== null && status.configurationIndex <= status.commitIndex;
-    if (isDecided && areSameNodes(replicas, entry.members)) {
+    if (isDecided && nextVoters.length === 0 && areSameNodes(replicas, entry.members)) {
       await this.#edit(groupId, (now, current) =>
         current === revision ? this.#withWitness(groupId, now, now.wantsWitness === true) : null,
       );
