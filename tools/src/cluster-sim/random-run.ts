@@ -3,7 +3,7 @@ import { settle } from "./checks/convergence.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { damageDisk } from "./cluster/damage.ts";
 import { FAULTS } from "./cluster/faults.ts";
-import { drawLayout } from "./cluster/layout.ts";
+import { drawLayout, type Layout } from "./cluster/layout.ts";
 import { Nemesis, sample } from "./cluster/nemesis.ts";
 import { install } from "./operator/nodes.ts";
 import { PROCEDURES } from "./operator/procedures.ts";
@@ -16,9 +16,13 @@ const EPISODES = 5;
 /** Whether each makes reads fail. */
 const DAMAGES = { corruption: false, "bad-sector": true };
 
+const LAYOUTS = { pods: { nodes: 5, hasPods: true, observers: 0 }, secured: { isSecured: true } };
+
 /** Plays the story of the world's seed. The names in `focus` replace the seed's choice of their kind. */
 export async function randomRun(world: World, focus: readonly string[]): Promise<void> {
-  const all = [FAULTS, DAMAGES, PROCEDURES, WORKLOADS].flatMap((table) => Object.keys(table));
+  const all = [LAYOUTS, FAULTS, DAMAGES, PROCEDURES, WORKLOADS].flatMap((table) =>
+    Object.keys(table),
+  );
   if (!focus.every((name) => all.includes(name))) {
     throw new Violation("usage", `--focus takes some of ${all.join()}`);
   }
@@ -42,7 +46,10 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
   const [damage] = choose(DAMAGES, Number(!procedures.includes("recover") && random.chance(0.25)));
   const damagedEpisode = random.int(1, EPISODES - 1);
 
-  const layout = drawLayout(random);
+  const layout: Layout = Object.assign(
+    drawLayout(random),
+    ...choose(LAYOUTS, 0).map((name) => LAYOUTS[name]),
+  );
   const settings = { ...layout.settings, ...(workloads.includes("kafka") && KAFKA_SETTINGS) };
   const cluster = new Cluster(world, { ...layout, settings });
   if (workloads.includes("service")) {

@@ -1,9 +1,6 @@
 import type { LookupFunction } from "node:net";
 import { current, systemError } from "../runtime/context.ts";
 
-/** libuv gives half of its thread pool to lookups. */
-const THREADS = 2;
-
 /** `dns.lookup`. A slow lookup occupies a thread, so later ones can wait for it. */
 export const lookup: LookupFunction = (name, options, done) => {
   const process = current();
@@ -16,7 +13,7 @@ export const lookup: LookupFunction = (name, options, done) => {
     const { delayMs, error } = host?.lookup ?? { delayMs: 0 };
     process.after(delayMs + network.latencyMs(), () => {
       lookups.splice(lookups.indexOf(begin), 1);
-      lookups[THREADS - 1]?.();
+      lookups[process.lookupThreads - 1]?.();
       if (host === undefined || error !== undefined) {
         done(systemError(error ?? "ENOTFOUND", name), []);
       } else {
@@ -24,7 +21,7 @@ export const lookup: LookupFunction = (name, options, done) => {
       }
     });
   };
-  if (lookups.push(begin) <= THREADS) {
+  if (lookups.push(begin) <= process.lookupThreads) {
     begin();
   }
 };

@@ -32,7 +32,7 @@ export async function recreateTopic(
   topic: string,
   random: SimRandom,
 ): Promise<void> {
-  const exists = groupsOf(cluster, topic).length > 0;
+  const exists = (await cluster.complete("mq topic list")).stdout.includes(topic);
   const partitions = random.int(exists ? 0 : 1, 2);
   if (exists) {
     await cluster.complete(`mq topic delete ${topic} --yes`, /does not exist/u);
@@ -43,6 +43,8 @@ export async function recreateTopic(
   cluster.onStep = null;
   await settle(cluster);
   await checkReplicaCounts(cluster);
+  // Replicas measure their free space periodically.
+  await cluster.world.sleep(3000);
   const offsets = await cluster.program(async () => {
     const producer = (await connect(cluster.endpoints, cluster.login("app"))).producer();
     return Promise.all(
@@ -62,8 +64,12 @@ export async function recreateTopic(
 }
 
 /** Like `recreateTopic`, for a tree. Its group id is reused. */
-export async function recreateTree(cluster: Cluster, random: SimRandom): Promise<void> {
-  if (groupsOf(cluster, "tree").length > 0) {
+export async function recreateTree(
+  cluster: Cluster,
+  exists: boolean,
+  random: SimRandom,
+): Promise<void> {
+  if (exists) {
     await cluster.complete(`cluster remove-group ${TREE_ID} --yes`);
   }
   await cluster.complete(

@@ -22,7 +22,10 @@ export const PROCEDURES = {
       await recreateTopic(cluster, "scratch", random);
     }
   },
-  tree: (cluster, random) => cluster.machines.length > 2 && (() => recreateTree(cluster, random)),
+  tree(cluster, random) {
+    const exists = groupsOn(cluster.machines).some(({ subject }) => subject === "tree");
+    return cluster.machines.length > 2 && (() => recreateTree(cluster, exists, random));
+  },
   resize(cluster, random) {
     const [, ...groups] = Map.groupBy(
       groupsOn(cluster.machines),

@@ -25,6 +25,8 @@ export class SimProcess {
   readonly lookups: (() => void)[] = [];
   /** Resolves with the exit code. */
   readonly exited: Promise<number>;
+  /** libuv gives half of its thread pool to lookups. */
+  lookupThreads = 2;
   isAlive = true;
   onOutput: (text: string) => void = (text) => this.world.log(`${this.host.name} ${text}`);
   onSend: (() => void) | null = null;

@@ -25,25 +25,25 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     id: "topic-created-in-restart-lacks-replica",
     failure: /^replicas: .* since its creation/u,
     focus: ["keys", "topic", "kill"],
-    seed: 1,
+    seed: 2,
   },
   {
     id: "drain-succeeds-without-draining",
     failure: /^honesty: dt cluster drain succeeded/u,
     focus: ["jobs", "drain", "power"],
-    seed: 1,
+    seed: 25,
   },
   {
     id: "fourth-pod-waits-forever",
     failure: /^convergence: dt-[4-7] never got an id/u,
-    focus: [],
+    focus: ["pods", "keys", "balance"],
     seed: 1,
   },
   {
     id: "returning-pods-found-an-empty-cluster",
     failure: /^convergence: .* lead separate clusters/u,
     story: /"hasPods":true.*machines return/su,
-    focus: ["recover"],
+    focus: ["pods", "keys", "recover"],
     seed: 1,
   },
   {
@@ -61,7 +61,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
   {
     id: "unreadable-sector-stalls-consumers",
     failure:
-      /a new consumer cannot read|never finished|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
+      /a new consumer cannot read|skipped \d+ messages|never finished|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
     story: /a read of the bad sector fails/u,
     focus: ["messages", "bad-sector", "balance"],
     seed: 1,
@@ -71,7 +71,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     failure:
       /^jobs: (one-attempt job \S+ was acknowledged but never finished(; )?)+(and \d+ more)?$/u,
     focus: ["jobs", "power", "zones"],
-    seed: 1,
+    seed: 14,
   },
   {
     id: "tools-cannot-read-a-database",
@@ -84,7 +84,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     id: "lost-coordinator-skips-the-backlog",
     failure: /^messages: group-from-latest skipped/u,
     story: /will start empty/u,
-    focus: ["messages", "recover"],
+    focus: ["pods", "messages", "recover"],
     seed: 1,
   },
 ];

@@ -13,12 +13,18 @@ export const MUTATIONS: readonly Mutation[] = [
     id: "concurrent-joins-remove-a-node",
     patches: [{ file: "raft/node/admin/group-admin.js", find: "options.only", replace: "[]" }],
     failure: /^convergence: \S+ (is not a member|stays an observer)/u,
-    focus: ["keys", "balance"],
+    focus: ["pods", "keys", "balance"],
     seed: 1,
   },
   {
     id: "interrupted-creation-blocks-the-topic",
-    patches: [{ file: "cli/mq/topic-commands.js", find: "createOrResume", replace: "create" }],
+    patches: [
+      {
+        file: "cli/mq/topic-commands.js",
+        find: "topics.discardInterrupted(topic.name)",
+        replace: "false",
+      },
+    ],
     failure: /DT_MQ_TOPIC_UNKNOWN/u,
     focus: ["keys", "topic"],
     seed: 1,
@@ -34,7 +40,7 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
     failure: /^convergence: /u,
     focus: ["keys", "restore", "power"],
-    seed: 1,
+    seed: 2,
   },
   {
     id: "replica-reads-are-stale",
@@ -43,7 +49,7 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
     failure: /^keys: .* is not linearizable/u,
     focus: ["keys", "partition", "balance"],
-    seed: 1,
+    seed: 2,
   },
   {
     id: "permissions-are-ignored",
@@ -55,7 +61,7 @@ export const MUTATIONS: readonly Mutation[] = [
       },
     ],
     failure: /^permissions: /u,
-    focus: ["permissions", "balance"],
+    focus: ["secured", "permissions", "balance"],
     seed: 1,
   },
   {
@@ -69,7 +75,7 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
     failure: /^messages: .*(never read|holds both)/u,
     focus: ["messages", "recover", "reset"],
-    seed: 1,
+    seed: 3,
   },
 ];
 

@@ -99,7 +99,9 @@ function produce(
 }
 
 /** Only the runs that use kafkajs load it. */
-function clientOf(cluster: Cluster): KafkaJs.Kafka {
+export function clientOf(cluster: Cluster): KafkaJs.Kafka {
+  // kafkajs would fill its own threads with lookups of a dead name, which dt cannot prevent.
+  current().lookupThreads = Infinity;
   const { Kafka, logLevel } = require("kafkajs") as typeof KafkaJs;
   // Each connection would poll every millisecond for the end of throttling, which dt does not use.
   const queue = require("kafkajs/src/network/requestQueue") as { prototype: object };
