@@ -1,5 +1,5 @@
 import { describeUnderReplication } from "@dt/cluster/internal";
-import { definedFields } from "@dt/codec/internal";
+import { definedFields, errorCodeOf } from "@dt/codec/internal";
 import {
   MqError,
   resolvePartitionOptions,
@@ -151,11 +151,29 @@ async function changeTopic(
   const { partitions, replicas } = flags;
   const change = { partitions, replicas, options: settingsOf(flags) };
   await withTopics(context, flags, false, (topics) =>
-    isNew ? topics.createOrResume({ name, ...change }) : topics.alter(name, change),
+    isNew ? createTopic(topics, { name, ...change }) : topics.alter(name, change),
   );
   const listed = await withTopics(context, flags, true, (topics) => topics.get(name));
   await printTopics(context, flags, [listed]);
   await checkPlacement(context, flags, listed.entry.groups);
+}
+
+/** A rerun starts an interrupted creation again. */
+async function createTopic(
+  topics: TopicAdmin,
+  topic: Parameters<TopicAdmin["create"]>[0],
+): Promise<unknown> {
+  try {
+    return await topics.create(topic);
+  } catch (error) {
+    if (
+      errorCodeOf(error) === "DT_MQ_TOPIC_EXISTS" &&
+      (await topics.discardInterrupted(topic.name))
+    ) {
+      return topics.create(topic);
+    }
+    throw error;
+  }
 }
 
 async function listTopics(context: CliContext, options: AdminCommandOptions): Promise<void> {

@@ -1,6 +1,7 @@
 import type { SecureContextOptions } from "node:tls";
 import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
 import { type Caller, retryUntil, within } from "@dt/cluster/internal";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { PartitionHost, PartitionOptions } from "@dt/mq";
 import {
   KafkaPort,
@@ -46,6 +47,7 @@ export class NodeKafka implements KafkaHost {
   /** The nodes' last responses, and the in-sync replicas that they reported, by group. */
   #peers: readonly PeerEndpoint[] = [];
   #inSync: ReadonlyMap<number, readonly number[]> = new Map();
+  readonly #awaited = new Set<string>();
   #creating: Promise<void> | null = null;
   #hasLeaderEpochs = false;
 
@@ -164,9 +166,29 @@ export class NodeKafka implements KafkaHost {
   }
 
   async createTopic(topic: WantedTopic, peer?: Caller): Promise<number> {
-    const { groups, replicas } = await new TopicAdmin(this.#node.client(peer)).create(topic);
+    const { groups, replicas } = await new TopicAdmin(this.#node.client(peer))
+      .create(topic)
+      .catch((error: unknown) => {
+        if (errorCodeOf(error) === "DT_MQ_TOPIC_EXISTS") {
+          this.#discardInterrupted(topic.name);
+        }
+        throw error;
+      });
     await this.#untilLed(topic.name, groups);
     return replicas;
+  }
+
+  /** A topic whose creator has crashed would block its name. The client's retry then creates it. */
+  #discardInterrupted(topic: string): void {
+    if (!this.#awaited.has(topic)) {
+      this.#awaited.add(topic);
+      void new TopicAdmin(this.channel)
+        .discardInterrupted(topic)
+        .catch((err: unknown) =>
+          this.#node.logger.debug({ err, topic }, "cannot check for an interrupted creation"),
+        )
+        .finally(() => this.#awaited.delete(topic));
+    }
   }
 
   async alterTopic(name: string, change: TopicChange, peer?: Caller): Promise<void> {

@@ -90,6 +90,8 @@ const PAGE_SIZE = 1000;
 const MAX_PARTITIONS = 10_000;
 /** A new cluster raises its feature level shortly after its first election. */
 const LEVEL_WAIT_MS = 5000;
+/** A creation that takes this long counts as interrupted, however short the timeout of another caller is. */
+const INTERRUPTED_MS = 60_000;
 const COORDINATOR_COUNT = 3;
 /** The errors of a partition that has no leader yet, or of a node that is busy starting groups. */
 const NOT_YET: readonly string[] = [
@@ -305,23 +307,34 @@ export class TopicAdmin {
           throw error;
         }
       }
-      const before = await this.#find(name);
-      const found = await retryUntil(() => this.#find(name), {
-        timeoutMs: this.#timeoutMs,
-        isDone: (now) =>
-          now === null || now.entry instanceof MqError || now.entry.state !== "creating",
-      });
+      const found = await this.#awaitCreation(name, this.#timeoutMs);
       if (found?.entry instanceof MqError) {
         throw found.entry;
       }
       if (found?.entry.state === "ready") {
         return false;
       }
-      // Such a topic has no messages yet. One that a third caller has started meanwhile gets its own timeout.
-      if (found?.entry.state === "creating" && found.revision === before?.revision) {
-        await this.#discardEntry(name, found.entry, found.revision);
-      }
     }
+  }
+
+  /** Waits while a topic is being created, and removes it if that makes no progress. Resolves with true if the name is free. @internal */
+  async discardInterrupted(name: string): Promise<boolean> {
+    await this.#awaitCreation(name, Math.max(INTERRUPTED_MS, this.#timeoutMs));
+    return (await this.#find(name)) === null;
+  }
+
+  /** Resolves with the last state of a topic. One that is unfinished after `timeoutMs` is removed. */
+  async #awaitCreation(name: string, timeoutMs: number): Promise<ListedTopic | null> {
+    const before = await this.#find(name);
+    const found = await retryUntil(() => this.#find(name), {
+      timeoutMs,
+      isDone: (now) => !isCreating(now),
+    });
+    // Such a topic has no messages yet. One that a third caller has started meanwhile gets its own timeout.
+    if (isCreating(found) && found.revision === before?.revision) {
+      await this.#discardEntry(name, found.entry, found.revision);
+    }
+    return found;
   }
 
   /** `revision` is that of the topic's entry before it has partitions. */
@@ -646,4 +659,8 @@ function checkCounts(name: string, partitions: number, replicas: number, nodes: 
 
 function invalid(topic: string, problem: string): MqError {
   return new MqError({ code: "DT_MQ_TOPIC_INVALID", topic, problems: [problem] });
+}
+
+function isCreating(topic: ListedTopic | null): topic is ListedTopic & KnownTopic {
+  return topic !== null && !(topic.entry instanceof MqError) && topic.entry.state === "creating";
 }

@@ -1,16 +1,55 @@
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   checkAtRest,
   missingReplicas,
   settle,
 } from "../../../src/cluster-sim/checks/convergence.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import type { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
 import { KILLED } from "../../../src/cluster-sim/runtime/sim-process.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
+import { clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
+
+/** The first topic's entry precedes the coordinators, and its partitions follow them. */
+async function untilCreating({ machines, world }: Cluster) {
+  while (groupsOn(machines).length === 1) {
+    await world.sleep(0.1);
+  }
+}
 
 export const SCENARIOS: Scenarios = {
+  async "dt mq topic create with a short timeout does not cancel a slow creation"(world) {
+    const cluster = await startCluster(world);
+    const first = cluster.dt("mq topic create orders --partitions 4 --timeout 60000");
+    await untilCreating(cluster);
+    const slow = cluster.command;
+    slow?.pause();
+    world.after(20_000, () => slow?.resume());
+    assert.match(
+      (await cluster.dt("mq topic create orders --timeout 2000")).stderr,
+      /DT_MQ_TOPIC_EXISTS/u,
+    );
+    assert.equal((await first).code, 0);
+  },
+
+  async "a Kafka producer creates a topic whose earlier creation was killed"(world) {
+    const cluster = await startCluster(world, { settings: KAFKA_SETTINGS });
+    void cluster.dt("mq topic create orders");
+    await untilCreating(cluster);
+    cluster.command?.exit(KILLED);
+    await cluster.program(async () => {
+      const producer = clientOf(cluster).producer();
+      await producer.connect();
+      const send = () => producer.send({ topic: "orders", messages: [{ value: "first" }] });
+      await assert.rejects(send());
+      await sleep(65_000);
+      assert.equal((await send())[0]?.baseOffset, "0");
+    });
+  },
+
   async "nodes that crash while they delete a partition leave no directory"(world) {
     const cluster = await startCluster(world);
     await cluster.complete("mq topic create orders");
@@ -29,9 +68,7 @@ export const SCENARIOS: Scenarios = {
   async "a rerun of dt mq topic create completes a creation that was killed"(world) {
     const cluster = await startCluster(world);
     const creating = cluster.dt("mq topic create orders");
-    while (groupsOn(cluster.machines).length === 1) {
-      await world.sleep(0.1);
-    }
+    await untilCreating(cluster);
     cluster.command?.exit(KILLED);
     await creating;
     assert.match((await cluster.dt("mq topic list")).stdout, /creating/u);
