@@ -44,11 +44,13 @@ export async function runCommand(
   return { code, ...output };
 }
 
-export function reasonOf({ stderr }: Pick<CommandResult, "stderr">): string {
+export function reasonOf({ stdout, stderr }: Omit<CommandResult, "code">): string {
   return (
     stderr
       .match(/(?<=^dt: ).*/gmu)
       ?.at(-1)
-      ?.slice(0, 300) ?? ""
+      ?.slice(0, 300) ??
+    /(?<="reason": ").*(?=")/u.exec(stdout)?.[0] ??
+    ""
   );
 }

@@ -70,7 +70,8 @@ export function groupsOn(machines: readonly Machine[]): [Group, ...Group[]] {
 
 /** Whether a settled group has a quorum on these machines. A witness votes while the config group has one. */
 export function hasQuorum(group: Group, config: Group, machines: readonly Machine[]): boolean {
-  const up = machines.filter(({ nodeId }) => group.voters.includes(nodeId)).length;
-  const witness = Number(group.hasWitness && hasQuorum(config, config, machines));
-  return 2 * (up + witness) > group.voters.length + Number(group.hasWitness);
+  const up = ({ voters }: Group): number =>
+    machines.filter(({ nodeId }) => voters.includes(nodeId)).length;
+  const witness = Number(group.hasWitness && 2 * up(config) > config.voters.length);
+  return 2 * (up(group) + witness) > group.voters.length + Number(group.hasWitness);
 }

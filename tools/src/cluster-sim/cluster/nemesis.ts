@@ -80,10 +80,11 @@ export class Nemesis {
     const groups = groupsOn(cluster.machines);
     const victims = this.#victims(random.pick([1, 1, 1, 2]));
     const heal = inject(cluster, names.length > 0 ? random.pick(names) : "kill", victims);
-    if (random.chance(0.3)) {
+    if (random.chance(0.5)) {
       // The others must also be able to connect anew.
       await cluster.world.sleep(random.between(0, 15_000));
-      inject(cluster, "kill", this.#victims(1))();
+      const others = cluster.machines.filter((each) => !victims.includes(each));
+      inject(cluster, "kill", sample(random, others, 1))();
     }
     await checkDuringFault(app, groups, victims);
     heal();

@@ -3,7 +3,7 @@ import { createHash, createHmac, hash, pbkdf2Sync, timingSafeEqual } from "node:
 import { running } from "../runtime/context.ts";
 
 export function fraction(): number {
-  return running?.random.fraction() ?? 0.5;
+  return running()?.random.fraction() ?? 0.5;
 }
 
 /** Turns a function into one that takes a callback, as if it ran on the thread pool. */

@@ -3,7 +3,8 @@ import { constants, readFileSync as readRealFile } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import type { DiskInode } from "@dt/raft-log-file/internal";
-import { current, systemError } from "../runtime/context.ts";
+import { current } from "../runtime/context.ts";
+import { systemError } from "../runtime/system-error.ts";
 import type { Disk, DiskNode, OpenFile } from "../runtime/disk.ts";
 
 type Options = {

@@ -4,8 +4,6 @@ import { CRYPTO, fraction } from "./crypto.ts";
 import { SQLITE } from "./sqlite.ts";
 import { PERFORMANCE, TIMERS, uptimeMs, wallMs } from "./time.ts";
 
-export const realImmediate: typeof setImmediate = setImmediate;
-
 const output = { write: (text: string): void => current().onOutput(text) };
 
 function hrtime([seconds, nanos]: [number, number] = [0, 0]): number[] {
@@ -29,7 +27,7 @@ export const PROCESS: object = {
   getBuiltinModule: (name: string) =>
     name === "node:sqlite" ? SQLITE : current().world.fail("not-simulated", name),
   get pid(): number {
-    return running?.pid ?? 0;
+    return running()?.pid ?? 0;
   },
   cwd: () => "/",
   constrainedMemory: () => 0,

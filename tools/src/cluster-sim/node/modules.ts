@@ -33,7 +33,7 @@ const MODELS: Readonly<Record<string, object>> = {
   "fs/promises": FS_PROMISES,
   net: NET,
   os: {
-    hostname: () => running?.host.name ?? "",
+    hostname: () => running()?.host.name ?? "",
     networkInterfaces: () => ({}),
     tmpdir: () => "/tmp",
     totalmem: () => 2 ** 33,
@@ -77,7 +77,7 @@ export function modelOf(name: string): object {
 
 function missing(name: string): () => never {
   return function () {
-    running?.world.fail("not-simulated", name);
+    running()?.world.fail("not-simulated", name);
     throw new Error(`${name} is not simulated`);
   };
 }

@@ -1,5 +1,6 @@
 import type { LookupFunction } from "node:net";
-import { current, systemError } from "../runtime/context.ts";
+import { current } from "../runtime/context.ts";
+import { systemError } from "../runtime/system-error.ts";
 
 /** `dns.lookup`. A slow lookup occupies a thread, so later ones can wait for it. */
 export const lookup: LookupFunction = (name, options, done) => {

@@ -3,7 +3,8 @@ import type { LookupAddress } from "node:dns";
 import { EventEmitter } from "node:events";
 import { isIP, isIPv4, isIPv6, type LookupFunction } from "node:net";
 import { Duplex } from "node:stream";
-import { current, systemError } from "../runtime/context.ts";
+import { current } from "../runtime/context.ts";
+import { systemError } from "../runtime/system-error.ts";
 import type { Host } from "../runtime/host.ts";
 import type { SimProcess } from "../runtime/sim-process.ts";
 import { lookup } from "./names.ts";
@@ -56,7 +57,7 @@ export class Socket extends Duplex {
       if (remote === undefined) {
         this.fail("EHOSTUNREACH");
       } else {
-        this.#remote = remote;
+        this.#remote = remote as Host;
         this.remoteAddress = remote.address;
         this.#send("syn");
       }
@@ -197,7 +198,7 @@ export class Socket extends Duplex {
   }
 
   #accept(): void {
-    const server = this.#remote.listeners.get(this.#listenerKey);
+    const server = this.#remote.listeners.get(this.#listenerKey) as Server | undefined;
     if (server?.owner.isAlive !== true) {
       this.fail("ECONNREFUSED");
       return;
@@ -241,7 +242,7 @@ export class Server extends EventEmitter {
   listen({ port, path }: Target, done: () => void): void {
     const { listeners, disk } = this.owner.host;
     this.#key = path === undefined ? port : disk.create(path);
-    if (listeners.get(this.#key)?.owner.isAlive === true) {
+    if ((listeners.get(this.#key) as Server | undefined)?.owner.isAlive === true) {
       this.owner.after(0, () => this.emit("error", systemError("EADDRINUSE", String(port))));
     } else {
       listeners.set(this.#key, this);

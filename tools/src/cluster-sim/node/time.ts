@@ -1,7 +1,8 @@
 // The timers and clocks of the current process.
 import { AsyncResource } from "node:async_hooks";
 import type { SimEvent } from "@dt/raft/testing";
-import { current, running, systemError } from "../runtime/context.ts";
+import { current, running } from "../runtime/context.ts";
+import { systemError } from "../runtime/system-error.ts";
 
 type Callback = (...args: unknown[]) => void;
 type WaitOptions = { signal?: AbortSignal };
@@ -105,12 +106,13 @@ export const TIMER_PROMISES: object = {
 };
 
 export function uptimeMs(): number {
-  return running === null ? 0 : running.world.nowMs - running.startMs;
+  return running() === null ? 0 : current().world.nowMs - current().startMs;
 }
 
 export function wallMs(): number {
   return (
-    EPOCH_MS + (running === null ? 0 : Math.floor(running.world.nowMs + running.host.clockErrorMs))
+    EPOCH_MS +
+    (running() === null ? 0 : Math.floor(current().world.nowMs + current().host.clockErrorMs))
   );
 }
 

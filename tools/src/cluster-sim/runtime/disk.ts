@@ -2,7 +2,7 @@ import { basename, dirname, join } from "node:path";
 import { DiskDirectory, DiskInode } from "@dt/raft-log-file/internal";
 import { randomCrash } from "@dt/raft-log-file/testing";
 import type { SimRandom } from "@dt/raft/testing";
-import { systemError } from "./context.ts";
+import { systemError } from "./system-error.ts";
 import type { World } from "./world.ts";
 
 export type DiskNode = DiskInode | DiskDirectory;

@@ -1,6 +1,4 @@
-import type { Server } from "../node/sockets.ts";
 import { Disk } from "./disk.ts";
-import { KILLED, type SimProcess } from "./sim-process.ts";
 import type { World } from "./world.ts";
 
 /** A computer with a name, an address, a clock and a disk. */
@@ -8,9 +6,9 @@ export class Host {
   readonly world: World;
   readonly name: string;
   readonly address: string;
-  readonly processes: Set<SimProcess> = new Set();
+  readonly processes: Set<{ kill(): void }> = new Set();
   /** By port, or by the inode of a Unix socket. */
-  readonly listeners: Map<unknown, Server> = new Map();
+  readonly listeners: Map<unknown, object> = new Map();
   disk: Disk;
   clockErrorMs: number;
   /** A host without power sends nothing, not even a reset. */
@@ -19,7 +17,6 @@ export class Host {
   boots = 0;
   /** When a limited link has sent its queued packets. */
   linkFreeMs = 0;
-  /** How long it takes to look up this host's name, and the code of the error if that fails. */
   lookup: { readonly delayMs: number; readonly error?: string } = { delayMs: 0 };
 
   constructor(world: World, name: string) {
@@ -33,7 +30,7 @@ export class Host {
   cutPower(): void {
     this.hasPower = false;
     this.boots++;
-    this.processes.forEach((process) => process.exit(KILLED));
+    this.processes.forEach((process) => process.kill());
     this.disk.losePower();
   }
 }

@@ -42,7 +42,7 @@ export function instrument(url: string, source: string): string {
     const saves = variables.flatMap(({ name, isConstant }, at) =>
       isConstant ? [] : `$[${at}] = ${name};`,
     );
-    added.push(`import { modules as $modules } from "${new URL("context.js", import.meta.url).href}";
+    added.push(`import { modules as $modules } from "${new URL("context-switch.js", import.meta.url).href}";
       $modules.push({
         reset: () => [${variables.map(({ name, initializer }) => `${name} = ${initializer}`).join()}],
         save: ${saves.length === 0 ? "null" : `($) => { ${saves.join("")} }`},

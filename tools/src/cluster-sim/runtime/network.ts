@@ -1,6 +1,12 @@
 import type { SimRandom } from "@dt/raft/testing";
-import type { Host } from "./host.ts";
-import type { World } from "./world.ts";
+
+/** What the network knows of a host. */
+interface Host {
+  readonly name: string;
+  readonly address: string;
+  /** How long it takes to look up the name, and the code of the error if that fails. */
+  readonly lookup: { readonly delayMs: number; readonly error?: string };
+}
 
 /** The condition of a link in one direction. */
 export interface Link {
@@ -22,8 +28,8 @@ export class Network {
   readonly #usualMs: number;
   readonly #impairments = new Set<{ route: Route; link: Partial<Link> }>();
 
-  constructor(world: World) {
-    this.random = world.random("network");
+  constructor(random: SimRandom) {
+    this.random = random;
     this.#usualMs = this.random.pick([0.2, 1, 5]);
   }
 

@@ -1,8 +1,7 @@
 import { EventEmitter } from "node:events";
 import type { SimEvent, SimRandom } from "@dt/raft/testing";
 import type { OpenFile } from "./disk.ts";
-import type { Socket } from "../node/sockets.ts";
-import { running, switchTo } from "./context.ts";
+import { active, switchTo } from "./context-switch.ts";
 import type { Host } from "./host.ts";
 import type { World } from "./world.ts";
 
@@ -19,7 +18,11 @@ export class SimProcess {
   /** The values of `modules`. */
   readonly variables: unknown[][] = [];
   readonly signals: EventEmitter = new EventEmitter();
-  readonly sockets: Set<Socket> = new Set();
+  readonly sockets: Set<{
+    readonly remotePort: number;
+    release(): void;
+    fail(code: string): void;
+  }> = new Set();
   readonly files: Map<number, OpenFile> = new Map();
   /** The name lookups that run or wait for a thread. */
   readonly lookups: (() => void)[] = [];
@@ -31,7 +34,7 @@ export class SimProcess {
   onOutput: (text: string) => void = (text) => this.world.log(`${this.host.name} ${text}`);
   onSend: (() => void) | null = null;
   readonly #onExit: (code: number) => void;
-  #termination: SimEvent | null = null;
+  #isTerminating = false;
   /** The events that became due during a pause. Null while the process runs. */
   #backlog: (() => void)[] | null = null;
 
@@ -71,7 +74,7 @@ export class SimProcess {
 
   /** Reads the state of this process, as a debugger would. `read` must have no effects. */
   inspect<T>(read: () => T): T {
-    const caller = running;
+    const caller = active;
     switchTo(this);
     try {
       return read();
@@ -91,10 +94,14 @@ export class SimProcess {
 
   /** Sends SIGTERM once. A second one would force the exit. */
   terminate(): void {
-    this.#termination ??= this.after(
-      0,
-      () => this.signals.emit("SIGTERM", "SIGTERM") || this.exit(KILLED),
-    );
+    if (!this.#isTerminating) {
+      this.#isTerminating = true;
+      this.after(0, () => this.signals.emit("SIGTERM", "SIGTERM") || this.kill());
+    }
+  }
+
+  kill(): void {
+    this.exit(KILLED);
   }
 
   exit(code: number): void {

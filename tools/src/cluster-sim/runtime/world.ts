@@ -1,8 +1,7 @@
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { EventQueue, SimRandom, type SimEvent } from "@dt/raft/testing";
-import { realImmediate } from "../node/globals.ts";
-import { switchTo } from "./context.ts";
+import { realImmediate, switchTo } from "./context-switch.ts";
 import { Network } from "./network.ts";
 
 /** A violated check. */
@@ -43,7 +42,7 @@ export class World {
   constructor(seed: number, isVerbose: boolean) {
     this.#seed = seed;
     this.#isVerbose = isVerbose;
-    this.network = new Network(this);
+    this.network = new Network(this.random("network"));
   }
 
   get nowMs(): number {

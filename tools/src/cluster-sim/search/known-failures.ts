@@ -17,7 +17,8 @@ export interface Finding {
 export const KNOWN_FAILURES: readonly Finding[] = [
   {
     id: "moved-replica-frees-no-space",
-    failure: /^leftover: \S+ keeps the files of moved/u,
+    // The files also block their group after a recovery has started it empty.
+    failure: /^leftover: \S+ keeps the files of moved|^command: .*this node has incarnation/u,
     focus: ["jobs", "resize"],
     seed: 1,
   },
@@ -37,20 +38,20 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     id: "fourth-pod-waits-forever",
     failure: /^convergence: dt-[4-7] never got an id/u,
     focus: ["pods", "keys", "balance"],
-    seed: 1,
+    seed: 16,
   },
   {
     id: "returning-pods-found-an-empty-cluster",
     failure: /^convergence: .* lead separate clusters/u,
     story: /"hasPods":true.*machines return/su,
     focus: ["pods", "keys", "recover"],
-    seed: 1,
+    seed: 2,
   },
   {
     id: "leader-that-cannot-replicate-stays",
     failure: /^liveness: unavailable during mtu/u,
     focus: ["keys", "mtu", "zones"],
-    seed: 1,
+    seed: 5,
   },
   {
     id: "dead-name-blocks-healthy-members",
@@ -79,13 +80,6 @@ export const KNOWN_FAILURES: readonly Finding[] = [
       /\b50\b.*DT_RAFT_SNAPSHOT_MISSING|^honesty: dt backup save --data succeeded, but .*\b50\b/u,
     focus: ["service", "recover"],
     seed: 28,
-  },
-  {
-    id: "lost-coordinator-skips-the-backlog",
-    failure: /^messages: group-from-latest skipped/u,
-    story: /will start empty/u,
-    focus: ["pods", "messages", "recover"],
-    seed: 1,
   },
 ];
 

@@ -14,7 +14,7 @@ export const MUTATIONS: readonly Mutation[] = [
     patches: [{ file: "raft/node/admin/group-admin.js", find: "options.only", replace: "[]" }],
     failure: /^convergence: \S+ (is not a member|stays an observer)/u,
     focus: ["pods", "keys", "balance"],
-    seed: 1,
+    seed: 3,
   },
   {
     id: "interrupted-creation-blocks-the-topic",

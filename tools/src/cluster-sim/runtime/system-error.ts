@@ -1,0 +1,3 @@
+export function systemError(code: string, subject: string): Error {
+  return Object.assign(new Error(`${code}: ${subject}`), { code });
+}
