@@ -21,7 +21,7 @@ const RETRY_MS = 200;
 const SYN_RETRY_MS = 1000;
 const LONGEST_RETRY_MS = 120_000;
 
-export class Socket extends Duplex {
+class Socket extends Duplex {
   connecting = false;
   bytesRead = 0;
   remoteAddress = "";
@@ -234,7 +234,7 @@ export class Socket extends Duplex {
   }
 }
 
-export class Server extends EventEmitter {
+class Server extends EventEmitter {
   readonly owner: SimProcess = current();
   listening = false;
   #key: unknown = null;

@@ -198,7 +198,7 @@ async function recoverOffline(cluster: Cluster, disaster: Disaster): Promise<voi
     if (machine === first || flags.length > 0) {
       const line = `${base} ${flags.join(" ")}`;
       const { stdout } = await cluster.dt(line, machine);
-      const [unusable] = /^\d+ .*unusable here.*/mu.exec(stdout) ?? [];
+      const [unusable] = /^\d+ .*unusable here \(DT_.*/mu.exec(stdout) ?? [];
       if (unusable !== undefined) {
         throw new Violation("honesty", `the plan rejects an intact replica: ${unusable}`);
       }

@@ -17,7 +17,7 @@ export interface ModuleVariables {
   restore(values: unknown[]): void;
 }
 
-/** In the order of evaluation. */
+/** In the order of evaluation. The code that `instrument` generates adds to it. @public */
 export const modules: ModuleVariables[] = [];
 
 /** The process whose code is running. Null while modules load, and in the simulation's own events. */

@@ -20,7 +20,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     // The files also block their group after a recovery has started it empty.
     failure: /^leftover: \S+ keeps the files of moved|^command: .*this node has incarnation/u,
     focus: ["jobs", "resize"],
-    seed: 1,
+    seed: 2,
   },
   {
     id: "topic-created-in-restart-lacks-replica",
@@ -57,7 +57,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     id: "dead-name-blocks-healthy-members",
     failure: /^liveness: unavailable during dead-name/u,
     focus: ["keys", "dead-name", "zones"],
-    seed: 1,
+    seed: 3,
   },
   {
     id: "unreadable-sector-stalls-consumers",
@@ -65,7 +65,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
       /a new consumer cannot read|skipped \d+ messages|never finished|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
     story: /a read of the bad sector fails/u,
     focus: ["messages", "bad-sector", "balance"],
-    seed: 1,
+    seed: 2,
   },
   {
     id: "job-discarded-without-running",

@@ -28,17 +28,23 @@ export interface SimulatorOptions {
 
 /** A run that takes this long in real time is in an endless loop. */
 const HUNG_MS = 600_000;
+/** The process grows by a few megabytes with each run. */
+const RUNS_PER_PROCESS = 150;
 
 /** A child process that plays one run at a time. It keeps the optimized code, so its later runs are much faster. */
 export class Simulator implements AsyncDisposable {
   readonly #options: SimulatorOptions;
   #child: ChildProcess | null = null;
+  #runs = 0;
 
   constructor(options: SimulatorOptions = {}) {
     this.#options = options;
   }
 
-  run(request: RunRequest): Promise<RunResult> {
+  async run(request: RunRequest): Promise<RunResult> {
+    if (++this.#runs % RUNS_PER_PROCESS === 0) {
+      await this[Symbol.asyncDispose]();
+    }
     const child = (this.#child ??= fork(
       new URL("worker.js", import.meta.url),
       [JSON.stringify(this.#options)],
@@ -70,5 +76,6 @@ export class Simulator implements AsyncDisposable {
     if (this.#child?.kill("SIGKILL") === true) {
       await once(this.#child, "exit");
     }
+    this.#child = null;
   }
 }

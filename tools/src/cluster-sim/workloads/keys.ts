@@ -7,7 +7,7 @@ import type { Activity, Call, Workload } from "./application.ts";
 /** A key is then left alone, so its last value must survive all later faults. */
 const CALLS_PER_KEY = 8;
 
-export function textOf(node: KvNode | null): string | null {
+function textOf(node: KvNode | null): string | null {
   return node?.kind === "value" ? node.value.toString().trim() : null;
 }
 
