@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { pathToFileURL } from "node:url";
 import { Command, InvalidArgumentError } from "commander";
@@ -33,6 +34,11 @@ function range(text: string): number[] {
 async function search(seeds: number[] | undefined, options: Options): Promise<void> {
   const { minutes = Infinity, file, title = "", coverage } = options;
   const [first = Date.now(), last = minutes === Infinity ? first : Infinity] = seeds ?? [];
+  for (const path of [file, coverage && `${coverage}/dist/src`]) {
+    if (path !== undefined && !existsSync(path)) {
+      program.error(`error: ${path} does not exist`, { exitCode: 2 });
+    }
+  }
   const known = new Map(KNOWN_FAILURES.map((finding) => [finding, [] as number[]]));
   const lines = new Map<string, number[]>();
   let [next, failed, virtualMs] = [first, 0, 0];
@@ -50,10 +56,11 @@ async function search(seeds: number[] | undefined, options: Options): Promise<vo
       if (failure?.check === "usage") {
         program.error(failure.detail, { exitCode: 2 });
       }
-      const report = describeFailures(request, result);
+      const report = describeFailures(request, result, first !== last);
       if (first === last) {
         console.log([...result.story, `digest ${result.digest}`].join("\n"));
-      } else if (report !== "") {
+      }
+      if (report !== "") {
         console.log(report);
       }
       failed += Number(report !== "");
@@ -96,7 +103,10 @@ const program: Command = new Command("npm run simulate --")
   .argument("[seeds]", "a seed, or a range such as 1-100; default: new seeds", range)
   .option("--minutes <n>", "run seeds for this long", positive)
   .option("--workers <n>", "number of processes", positive, availableParallelism())
-  .option("--focus <names>", "use only these faults, procedures or workloads, separated by commas")
+  .option(
+    "--focus <names>",
+    "names of layouts, workloads, faults or procedures, separated by commas; they replace the seed's choice of their kind",
+  )
   .option("--log", "add the output of all processes to the story")
   .option("--coverage <folder>", "count the executed lines of a package, such as packages/cluster")
   .option("--file <path>", "run a scenario of this built module instead of a random story")

@@ -23,8 +23,9 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
   const all = [LAYOUTS, FAULTS, DAMAGES, PROCEDURES, WORKLOADS].flatMap((table) =>
     Object.keys(table),
   );
-  if (!focus.every((name) => all.includes(name))) {
-    throw new Violation("usage", `--focus takes some of ${all.join()}`);
+  const unknown = focus.find((name) => !all.includes(name));
+  if (unknown !== undefined) {
+    throw new Violation("usage", `"${unknown}" is unknown; --focus takes some of ${all.join()}`);
   }
   const random = world.random("run");
   const choose = <T extends object>(
@@ -57,7 +58,7 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
   }
   const nemesis = new Nemesis(cluster, faults);
   cluster.maxLevel = procedures.includes("level") ? KNOWN_LEVEL - 1 : undefined;
-  world.tell(`${JSON.stringify(cluster.layout)} with ${workloads.join()}`);
+  world.tell(`${workloads.join()} on ${JSON.stringify(cluster.layout)}`);
   await (random.chance(0.3)
     ? nemesis.aimAt(() => install(cluster, random))
     : install(cluster, random));
@@ -65,6 +66,7 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
 
   await underLoad(cluster, workloads, async (app) => {
     for (let episode = 0; episode < EPISODES; episode++) {
+      world.tell(`episode ${episode + 1}`);
       if (damage !== undefined && episode === damagedEpisode) {
         damageDisk(cluster, random, DAMAGES[damage]);
         await settle(cluster);

@@ -114,7 +114,6 @@ export class ScriptedNode {
   }
 
   stop(): Promise<void> {
-    this.#cluster.world.tell(`stop ${this.host}`);
     return inProcess(this.machine.stop());
   }
 

@@ -32,7 +32,9 @@ export async function runCommand(
     stdout: capture("stdout"),
     stderr: capture("stderr"),
   };
-  world.tell(`${process.host.name}$ dt ${argv.join(" ")}`);
+  world.tell(
+    `${process.host.name}$ dt ${argv.map((each) => (/^\S+$/u.test(each) ? each : `"${each}"`)).join(" ")}`,
+  );
   void process.run(async () =>
     process.exit(await main(argv, { ...streams, cwd: "/", env: { ...env, DT_DEBUG: "1" } })),
   );

@@ -80,6 +80,9 @@ export class Machine extends Host {
   }
 
   async stop(): Promise<void> {
+    if (this.isUp) {
+      this.world.tell(`stop ${this.name}`);
+    }
     this.#isEnabled = false;
     this.process?.terminate();
     await this.process?.exited;

@@ -1,6 +1,5 @@
 import type { SimRandom } from "@dt/raft/testing";
 import { checkDuringFault } from "../checks/liveness.ts";
-import { KILLED } from "../runtime/sim-process.ts";
 import type { Application } from "../workloads/application.ts";
 import { AIM_MS, type Cluster } from "./cluster.ts";
 import { inject, type FaultName } from "./faults.ts";
@@ -40,7 +39,8 @@ export class Nemesis {
           if (host instanceof Machine) {
             this.#strike(random.chance(0.7) ? [host] : this.#victims());
           } else if (random.chance(0.3)) {
-            cluster.command?.exit(KILLED);
+            cluster.world.tell("fault: kill of the command");
+            cluster.command?.kill();
           } else {
             this.#strike(this.#victims());
           }

@@ -8,7 +8,9 @@ export function running(): SimProcess | null {
 
 export function current(): SimProcess {
   if (active === null) {
-    throw new Error("this call needs a simulated process; use SimProcess.run");
+    throw new Error(
+      "this call needs a simulated process; use cluster.program, and inProcess after a wait outside it",
+    );
   }
   return active as SimProcess;
 }

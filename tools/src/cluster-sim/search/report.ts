@@ -5,10 +5,16 @@ import type { RunRequest, RunResult } from "./simulator.ts";
 
 const STORY_LINES = 25;
 
+function shorten(story: readonly string[]): readonly string[] {
+  const omitted = story.length - STORY_LINES;
+  return omitted > 1 ? story.toSpliced(1, omitted, `         (${omitted} more lines)`) : story;
+}
+
 /** The new failures of a run, the story before the first, and the command that repeats it. Empty if there are none. */
 export function describeFailures(
   { seed, focus = [], scenario }: RunRequest,
   result: RunResult,
+  hasStory: boolean = true,
 ): string {
   // A known failure could end a scenario before its assertions.
   const failures = (scenario ? result.failures : newFailures(result)).map(
@@ -25,13 +31,13 @@ export function describeFailures(
           "--file",
           relative(".", fileURLToPath(scenario[0])),
           "--title",
-          JSON.stringify(scenario[1]),
+          `'${scenario[1].replaceAll("'", String.raw`'\''`)}'`,
         ]
       : []),
   ];
   return [
     ...failures.map((text) => `seed ${seed} failed: ${text}`),
-    ...result.story.slice(0, end).slice(-STORY_LINES),
+    ...(hasStory ? shorten(result.story.slice(0, end)) : []),
     `repeat it with: npm run simulate -- ${[seed, ...flags].join(" ")}\n`,
   ].join("\n");
 }

@@ -9,10 +9,16 @@ import type { RunRequest, RunResult, SimulatorOptions } from "./simulator.ts";
 const { patches = [], coverage } = JSON.parse(process.argv[2] ?? "{}") as SimulatorOptions;
 const takeCoverage = coverage === undefined ? null : await startCoverage(coverage);
 simulateNode(patches);
-const { World } = await import("../runtime/world.ts");
+const { World, Violation } = await import("../runtime/world.ts");
 const { randomRun } = await import("../random-run.ts");
 const { exposeServers } = await import("../cluster/machine.ts");
 exposeServers();
+
+async function findScenario(url: string, title: string): Promise<Scenarios[string]> {
+  const { SCENARIOS = {} } = (await import(url)) as { SCENARIOS?: Scenarios };
+  const usage = ["--title takes one of:", ...Object.keys(SCENARIOS)].join("\n  ");
+  return SCENARIOS[title] ?? (() => Promise.reject(new Violation("usage", usage)));
+}
 
 async function run({
   seed,
@@ -20,13 +26,7 @@ async function run({
   isVerbose = false,
   scenario,
 }: RunRequest): Promise<RunResult> {
-  const script =
-    scenario === undefined
-      ? randomRun
-      : ((await import(scenario[0])) as { SCENARIOS: Scenarios }).SCENARIOS[scenario[1]];
-  if (script === undefined) {
-    throw new Error(`unknown scenario: ${scenario?.join(" ")}`);
-  }
+  const script = scenario === undefined ? randomRun : await findScenario(...scenario);
   const world = new World(seed, isVerbose);
   const abort = (error: unknown): void => world.abort(error);
   process.on("uncaughtException", abort);

@@ -104,7 +104,7 @@ export class Application {
 
   /** Calls may fail during faults, but only with one of dt's codes. */
   readonly onError = (error: unknown): void => {
-    current().onOutput(`${errorCodeOf(error)}: ${messageOf(error)}`);
+    current().onOutput(messageOf(error));
     if (!errorCodeOf(error).startsWith("DT_")) {
       this.cluster.world.fail(
         "uncoded",
@@ -123,10 +123,7 @@ export class Application {
         return this.follow(subject, lossCode, loop);
       }
       this.cluster.world.abort(
-        new Violation(
-          "reader",
-          `${current().host.name} ended with ${errorCodeOf(error)}: ${messageOf(error)}`,
-        ),
+        new Violation("reader", `${current().host.name} ended with ${messageOf(error)}`),
       );
     }
   }

@@ -18,6 +18,8 @@ export class TopicHistory {
   readonly #topic: string;
   readonly #sends = new Map<string, Call<Position> & { producer: string }>();
   readonly #steps: (ReadEvent | GiveEvent)[] = [];
+  /** By reader and partition, the first unread offset. The story shows when a reader passes it. */
+  readonly #positions = new Map<string, number>();
   /** By consumer or group, the values that it has read. */
   readonly #readers = new Map<string, Set<string>>();
 
@@ -32,15 +34,23 @@ export class TopicHistory {
   }
 
   onAssigned(consumer: string, partition: number): void {
+    this.#app.cluster.world.log(`${consumer} is assigned partition ${partition} of ${this.#topic}`);
     this.#steps.push({ event: "give", consumer, partition: String(partition) });
   }
 
   onRead(consumer: string, { partition, offset }: Position, text: string, group?: string): void {
     const [reader, value] = [group ?? consumer, text.trim()];
-    const { losses } = this.#app.cluster;
+    const { losses, world } = this.#app.cluster;
     if (group !== undefined && (losses.covers(this.#topic) || losses.covers(COORDINATOR))) {
       // A new history can move a group back without an assignment.
-      this.onAssigned(consumer, partition);
+      this.#steps.push({ event: "give", consumer, partition: String(partition) });
+    }
+    const expected = this.#positions.get(`${reader}/${partition}`) ?? 0;
+    this.#positions.set(`${reader}/${partition}`, Math.max(expected, offset + 1));
+    if (offset > expected) {
+      world.tell(
+        `${consumer} reads offset ${offset} of partition ${partition} instead of ${expected}`,
+      );
     }
     this.#steps.push({
       event: "read",
