@@ -9,7 +9,7 @@ interface Owner {
 export const realImmediate: typeof setImmediate = setImmediate;
 
 /** Access to the variables of one module. `instrument` generates it. */
-export interface ModuleVariables {
+interface ModuleVariables {
   /** Runs their initializers again. */
   reset(): unknown[];
   /** Null if they are all constant bindings. */
