@@ -33,7 +33,14 @@ export async function loseMachines(
   const startMs = world.nowMs;
   await settle(cluster);
   const groups = groupsOn(machines);
-  const heal = inject(cluster, "partition", lost);
+  // The leader of two replicas must reach the witness to commit without its follower.
+  const pair = groups.find(
+    ({ hasWitness, leader }) => hasWitness && lost.length === 1 && leader?.machine === lost[0],
+  );
+  const followers = pair?.replicas.flatMap(({ machine }) =>
+    lost.includes(machine) ? [] : machine,
+  );
+  const heal = inject(cluster, "partition", followers ?? lost);
   const samples = [{ timeMs: world.nowMs, replicas: replicasOn(machines) }];
   while (samples.length * SAMPLE_MS < isolatedMs) {
     await world.sleep(SAMPLE_MS);
@@ -124,7 +131,7 @@ async function takeOver(cluster: Cluster, disaster: Disaster): Promise<void> {
       disaster.accept(groupId, Number(index));
       return cluster.dt(`cluster take-over ${groupId} --yes`);
     };
-    await cluster.retry("cluster take-over", attempt, /has a leader/u);
+    await cluster.retry("cluster take-over", attempt, /is the leader/u);
   }
 }
 

@@ -1,10 +1,29 @@
 import assert from "node:assert/strict";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
+import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { restoreBackup, saveBackup } from "../../../src/cluster-sim/operator/backup.ts";
+import { loseMachines, recover } from "../../../src/cluster-sim/operator/recovery.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
+import { underLoad } from "../../../src/cluster-sim/workloads/workloads.ts";
 
 export const SCENARIOS: Scenarios = {
+  async "a takeover loses only the messages after the entry that its plan names"(world) {
+    const cluster = await startCluster(world);
+    await underLoad(cluster, ["messages"], async () => {
+      await cluster.complete("cluster set-replicas 2 --topic events --yes");
+      await settle(cluster);
+      const leader = groupsOn(cluster.machines).find(({ hasWitness }) => hasWitness)?.leader;
+      assert.ok(leader);
+      await recover(
+        cluster,
+        await loseMachines(cluster, [leader.machine], 10_000),
+        world.random("recovery"),
+      );
+      assert.match(world.story.join("\n"), /take-over \d+ --yes/u);
+    });
+  },
+
   async "a data directory that a restore creates with its parents survives a power loss"(world) {
     const cluster = await startCluster(world);
     await cluster.complete("kv put key saved");
