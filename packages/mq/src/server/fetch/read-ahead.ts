@@ -36,10 +36,7 @@ export class ReadAhead<T extends Releasable> {
     if (oldest !== undefined && this.#kept.size >= MAX_PIECES) {
       this.#drop(oldest);
     }
-    if (
-      keptBytes + maxBytes > MAX_KEPT_BYTES ||
-      !memoryBudget.tryReserve("responses", maxBytes)
-    ) {
+    if (keptBytes + maxBytes > MAX_KEPT_BYTES || !memoryBudget.tryReserve("responses", maxBytes)) {
       return;
     }
     keptBytes += maxBytes;
