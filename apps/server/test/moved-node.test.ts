@@ -64,5 +64,5 @@ test("a new node at a reused address replaces nodes that are gone, but not one t
   const { signal } = new AbortController();
   const security = new Security(config.security);
   const nodeId = await allocateNodeId(config, security, pino({ level: "silent" }), signal);
-  expect((await records.all()).get(nodeId)).toEqual({ host, port, replaces: [2] });
+  expect((await records.all()).get(nodeId)).toEqual({ host, port, replaces: [2], next: "vote" });
 });
