@@ -24,7 +24,7 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   onLeader(route: GroupRoute, link: Link): void;
   /** No leader was found, but these nodes host the group. */
   onMembers(route: GroupRoute, links: readonly Link[]): void;
-  /** Called when no known node hosts the group. Resolves with the nodes that reportedly do. */
+  /** Called when no reachable node serves the group. Resolves with the nodes that reportedly do. */
   locate(groupId: number): Promise<readonly Endpoint[]>;
   /** The waiter's deadline has passed. */
   onExpired(waiter: LeaderWaiter): void;
@@ -81,7 +81,9 @@ export class LeaderSearch {
       if (!isNowhere) {
         hadGroupMs = performance.now();
         this.#events.onMembers(route, members);
-      } else {
+      }
+      // A known node that is down must not hide a group that has moved.
+      if (members.length === 0) {
         const endpoints = await this.#events.locate(route.groupId);
         if (endpoints.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
           continue;
