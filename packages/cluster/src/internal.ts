@@ -102,3 +102,4 @@ export { applyClusterRecovery, finishClusterRecovery } from "./recovery/cluster-
 export { span } from "./admin/group-health.ts";
 export { checkReplicas } from "./recovery/check-replicas.ts";
 export type { ReplicaFindings } from "./recovery/offline-replica.ts";
+export { readMembers } from "./recovery/cluster-metadata.ts";

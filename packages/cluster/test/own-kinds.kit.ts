@@ -165,6 +165,7 @@ export async function startApplication(
   members: readonly Member[],
   running: readonly Member[] = members,
   kinds: Readonly<Record<string, GroupKind>> = {},
+  options: { readonly deleteMovedReplicas?: boolean } = {},
 ): Promise<Application> {
   const start = ({ nodeId }: Member): Promise<RunningNode> => {
     const dataDir = `${prefix}-${nodeId}`;
@@ -173,6 +174,7 @@ export async function startApplication(
       nodeId,
       members,
       dataDir,
+      ...options,
       group: QUICK,
       storage: { segmentBytes: 8192 },
       kinds: {

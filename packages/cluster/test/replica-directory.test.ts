@@ -28,8 +28,8 @@ async function watchedCluster(count: number = 1) {
       },
     };
   };
-  const start = (kinds: Record<string, GroupKind> = { watched }) =>
-    startApplication(prefix, members, members, kinds);
+  const start = (kinds: Record<string, GroupKind> = { watched }, options = {}) =>
+    startApplication(prefix, members, members, kinds, options);
   return { events, counters, watched, start, state: `${prefix}-1/2/state`, prefix };
 }
 
@@ -124,6 +124,27 @@ test("a replica that moves away keeps its directory until the group is removed",
   expect(existsSync(state)).toBe(true);
   await app.admin.groups.remove(2);
   await until("the deletion", () => !existsSync(state));
+});
+
+test("a moved replica of an application's kind is deleted only with deleteMovedReplicas", async () => {
+  const { start, state, prefix } = await watchedCluster(2);
+  const before = await start();
+  await before.admin.groups.add(GROUP);
+  await before.admin.groups.add({ groupId: 3, kind: "tree", members: [1] });
+  await before.increment(2);
+  await before.admin.groups.change(2, { members: [2] });
+  await before.admin.groups.change(3, { members: [2] });
+  await until("the deletion of the tree", () =>
+    readFileSync(`${prefix}-1/3/group.json`, "utf8").includes("deleted"),
+  );
+  await before.stop();
+  expect(existsSync(state)).toBe(true);
+
+  const app = await start(undefined, { deleteMovedReplicas: true });
+  await until("the deletion", () => !existsSync(state));
+  await app.admin.groups.change(2, { members: [1] });
+  await until("the move back", () => !existsSync(`${prefix}-2/2/state`));
+  expect(await app.increment(2)).toBe(2);
 });
 
 test("an onStopped that may delete a store of its own is not called when the node closes", async () => {

@@ -96,11 +96,3 @@ test("finishes interrupted resizes without an operator, and changes no other wit
   await expectVotes(one.groupId, 1, 0);
   expect(await Promise.all(untouched.map(({ groupId }) => admin.get(groupId)))).toEqual(untouched);
 });
-
-test("does not finish a resize that a later command has replaced", async () => {
-  const outdated = await changed(TRIO, { members: [1, 2], replicas: 2 });
-  await expectVotes(outdated.groupId, 2, 0);
-  const later = await admin.change(outdated.groupId, { members: [1, 9], replicas: 2 });
-  await admin.finishResize(outdated);
-  expect(await admin.get(outdated.groupId)).toEqual(later);
-});

@@ -15,7 +15,7 @@ export interface PlacedKind {
 }
 
 /**
- * Adds groups that want `size` replicas. They are placed on reachable nodes, and spread evenly
+ * Adds groups that want `size` replicas. They are placed on reachable nodes if there are enough, and spread evenly
  * together with their existing `siblings`, whose leader zones they inherit. Resolves with their ids.
  */
 export async function addPlacedGroups(
@@ -26,7 +26,7 @@ export async function addPlacedGroups(
   siblings: readonly number[] = [],
 ): Promise<number[]> {
   const topology = await whenSupported(ADMIN_TIMEOUT_MS, () => cluster.groups.topology());
-  const added = await cluster.groups.addPlanned((listed, reachable, voters) => {
+  const added = await cluster.groups.addPlanned((listed, reachable, voters, awaited) => {
     const existing = listed.flatMap(({ groupId, entry }) =>
       entry instanceof ServerError || entry.state === "removed"
         ? []
@@ -36,17 +36,16 @@ export async function addPlacedGroups(
     const sibling = listed.find(({ groupId }) => groupId === siblings[0])?.entry;
     const leaderZones = sibling instanceof ServerError ? undefined : sibling?.leaderZones;
     const spread = new Spread(reachable, leaderZones ?? topology.leaderZones);
-    // Two replicas need a witness, because neither is a majority.
+    const all = new Spread(topology.nodes, leaderZones ?? topology.leaderZones);
     return placeTogether(count, size, siblings, existing, [...reachable.keys()], spread).map(
-      (members) => ({
-        kind,
-        members,
-        replicas: size,
-        topic,
-        leaderZones,
-        // This includes a group that got two replicas because a third node is down.
-        hasWitness: members.length === REPLICAS_WITH_WITNESS,
-      }),
+      (up) => {
+        // The group can start only with a majority of its members.
+        const down = all.choose(Math.min(size - up.length, up.length - 1), awaited, up);
+        const members = [...up, ...down].toSorted((a, b) => a - b);
+        // Two replicas need a witness, because neither is a majority.
+        const hasWitness = members.length === REPLICAS_WITH_WITNESS;
+        return { kind, members, replicas: size, awaited, topic, leaderZones, hasWitness };
+      },
     );
   });
   return added.map(({ groupId }) => groupId);

@@ -156,8 +156,8 @@ export class ClusterAdmin {
   }
 
   /**
-   * Sets the wanted replica count of groups, and adds or removes replicas to match. A group stays
-   * under-replicated if too few nodes are reachable. Rejects with DT_SERVER_GROUP_UNKNOWN or
+   * Sets the wanted replica count of groups, and adds or removes replicas to match. If too few nodes are
+   * reachable, the others get their replicas when they return. Rejects with DT_SERVER_GROUP_UNKNOWN or
    * DT_SERVER_GROUP_INVALID before any change, and otherwise like `widen`.
    */
   async setReplicas(groupIds: readonly number[], count: number): Promise<ClusterStatus> {
@@ -227,8 +227,11 @@ export class ClusterAdmin {
         await this.#changeNodes(step.target, [nodeId, successor?.nodeId ?? nodeId]);
       } else if (step.kind === "groups") {
         const rows = rowsById(clusterStatus);
+        const awaited = unavailableIn(clusterStatus).filter((id) => id !== nodeId);
         await Promise.all(
-          step.moves.map(({ groupId, members }) => this.#move(rows.get(groupId), groupId, members)),
+          step.moves.map(({ groupId, members }) =>
+            this.#move(rows.get(groupId), groupId, members, awaited),
+          ),
         );
       } else if (performance.now() >= endMs) {
         throw pending(clusterStatus, step.groupIds);
@@ -467,11 +470,12 @@ export class ClusterAdmin {
     row: GroupRow | undefined,
     groupId: number,
     members: readonly number[],
+    awaited: readonly number[] = [],
   ): Promise<void> {
     const isResized = row !== undefined && row.members.length !== members.length;
     await this.groups.change(
       groupId,
-      isResized ? { members, replicas: row.wantedReplicas } : { members },
+      isResized ? { members, replicas: row.wantedReplicas, awaited } : { members },
     );
   }
 
@@ -506,7 +510,7 @@ export class ClusterAdmin {
       }
       await Promise.all(
         next.map(({ groupId, members, wantedReplicas: replicas }) =>
-          this.groups.change(groupId, { members, replicas }),
+          this.groups.change(groupId, { members, replicas, awaited: unavailableIn(first) }),
         ),
       );
       for (const resize of next) {
@@ -550,6 +554,11 @@ export class ClusterAdmin {
 
 function rowsById({ groups }: ClusterStatus): ReadonlyMap<number, GroupRow> {
   return new Map(groups.map((group) => [group.groupId, group]));
+}
+
+/** The nodes that get no new replica at the moment, but are expected back. */
+function unavailableIn({ nodes }: ClusterStatus): number[] {
+  return nodes.flatMap((node) => (!isReachable(node) || node.isDrained ? node.nodeId : []));
 }
 
 function toPlacement({ groupId, members, leaderId }: Placement): Placement {

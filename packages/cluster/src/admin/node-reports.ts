@@ -3,7 +3,7 @@ import { createClient, RpcClient, RpcError, type Channel, type ServiceClient } f
 import type { HostPort } from "../address.ts";
 import { REPORT_COMMANDS } from "../commands.ts";
 import { errorCode } from "../error-code.ts";
-import { GroupsDefinition, type NodeReport } from "../gen/groups.ts";
+import { GroupsDefinition, type NodeReport, type ReportedGroup } from "../gen/groups.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 
 /** A longer reconnect backoff could outlast the timeout, and a running node would count as unreachable. */
@@ -69,4 +69,21 @@ export function askNodes(
       }
     }),
   );
+}
+
+/** A node's report on its replica. */
+type ReportedReplica = ReportedGroup & { readonly nodeId: number };
+
+/** Returns a lookup of the reports on one incarnation of a group. */
+export function reportedGroups(
+  responses: readonly NodeResponse[],
+): (groupId: number, entry: { readonly incarnation: number }) => ReportedReplica[] {
+  const all = Map.groupBy(
+    responses.flatMap(
+      ({ report }) => report?.groups.map((each) => ({ ...each, nodeId: report.nodeId })) ?? [],
+    ),
+    ({ groupId }) => groupId,
+  );
+  return (groupId, { incarnation }) =>
+    all.get(groupId)?.filter((each) => each.incarnation === incarnation) ?? [];
 }

@@ -27,6 +27,7 @@ export interface ReplicaContext extends GroupNode {
   /**
    * A directory for the files of this replica, inside the data directory. Reading the property creates it; spreading the object
    * omits it. Like the log, it is kept after a restart, a failure and a move to another node, and is deleted with the group.
+   * See also `NodeOptions.deleteMovedReplicas`.
    */
   readonly directory: string;
 }

@@ -5,6 +5,7 @@ import { isDeletedPartition, type GroupEntry } from "../metadata/group-entry.ts"
 import type { MetadataSource } from "../metadata/local-metadata.ts";
 import type { GroupRecords } from "./group-records.ts";
 import type { HostedGroups } from "./hosted-groups.ts";
+import type { MovedReplicas } from "./moved-replicas.ts";
 import { areSameNodes, nextMembers, nextWitness } from "./next-members.ts";
 import { nextStep, type SeenEntry, type Step, type GroupRecord } from "./next-step.ts";
 
@@ -87,7 +88,10 @@ export interface ReconcilerParts {
   readonly nodeId: number;
   readonly source: MetadataSource;
   readonly records: Pick<GroupRecords, "read" | "write" | "remove" | "purge" | "remains">;
-  readonly hosted: Pick<HostedGroups, "open" | "update" | "stop" | "remove" | "removeFiles">;
+  readonly hosted: HostedGroups;
+  readonly moved: MovedReplicas;
+  /** Whether a replica of this kind is deleted after it has moved to another node. */
+  readonly deletesMoved: (kind: string) => boolean;
   readonly logger: Logger;
   /** Milliseconds before a failed or postponed step is retried. Default: 1000. */
   readonly retryMs?: number;
@@ -179,15 +183,19 @@ export class GroupReconciler {
     const entries = this.#parts.source.entries();
     return [...this.#groups.values()]
       .filter(({ groupId }) => groupId >= firstGroupId)
-      .map((replica) => {
+      .flatMap((replica) => {
         const { groupId, record, problem, failure } = replica;
         const seen = entries.get(groupId)?.entry;
         const entry = record?.entry ?? (seen instanceof ServerError ? null : (seen ?? null));
+        const phase = replica.phase(this.#stepOf(replica, entries.get(groupId) ?? null).kind);
+        if (phase === "left" && record?.files === "deleted") {
+          return [];
+        }
         return {
           groupId,
           kind: entry?.kind ?? "",
           incarnation: entry?.incarnation ?? 0,
-          phase: replica.phase(this.#stepOf(replica, entries.get(groupId) ?? null).kind),
+          phase,
           // Only the current leader reports on the membership change.
           problem:
             failure?.error ??
@@ -262,7 +270,9 @@ export class GroupReconciler {
         } else {
           this.#follow(replica, step, revision);
           const isIdle = !replica.isBusy && !replica.hasChangedMembers;
-          if (step.kind === "run" && step.problem === null && isIdle && seen !== null) {
+          const isFinal =
+            step.kind === "run" || (step.kind === "rest" && replica.record?.files !== undefined);
+          if (isFinal && step.problem === null && isIdle && seen !== null) {
             this.#unmatched.delete(groupId);
           }
         }
@@ -335,6 +345,16 @@ export class GroupReconciler {
         this.#groups.delete(groupId);
         return;
       case "rest":
+        this.#release(replica, step.entry, revision);
+        return;
+      case "free":
+        this.#begin(replica, revision, () => this.#free(replica));
+        return;
+      case "set-aside":
+        this.#begin(replica, revision, async () => {
+          await this.#parts.hosted.setAside(groupId);
+          await this.#remove(replica);
+        });
         return;
       case "join":
         this.#begin(replica, revision, () => this.#join(replica, step.entry, revision));
@@ -344,6 +364,9 @@ export class GroupReconciler {
         return;
       case "leave":
       case "run":
+        if (step.kind === "leave" && this.#release(replica, step.entry, revision)) {
+          return;
+        }
         if (group === null) {
           this.#begin(replica, revision, () => this.#open(replica));
           return;
@@ -397,7 +420,7 @@ export class GroupReconciler {
     const { groupId } = replica;
     // If the members have changed since the group was created, the leader adds this node.
     const { founders = [], members } = entry;
-    const isBootstrapping = areSameNodes(founders, members);
+    const isBootstrapping = replica.record === null && areSameNodes(founders, members);
     const began = isBootstrapping ? founders.map((nodeId) => this.#memberOf(groupId, nodeId)) : [];
     const record = { entry, revision, phase: "here", began } as const;
     await this.#parts.hosted.removeFiles(groupId);
@@ -431,19 +454,14 @@ export class GroupReconciler {
   }
 
   async #update(replica: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
-    const { groupId, record } = replica;
-    await this.#parts.hosted.update(groupId, entry);
-    const next = { began: [], ...record, entry, revision, phase: "here" } as const;
-    await this.#parts.records.write(groupId, next);
-    replica.record = next;
+    await this.#parts.hosted.update(replica.groupId, entry);
+    await this.#store(replica, { entry, revision, phase: "here", files: undefined });
   }
 
   async #remove(replica: ReconciledGroup): Promise<void> {
-    const { groupId, record } = replica;
-    const removing = { entry: null, revision: 0, began: [], ...record, phase: "removing" } as const;
+    const { groupId } = replica;
     // After this write the replica never runs again, regardless of the metadata after a restart.
-    await this.#parts.records.write(groupId, removing);
-    replica.record = removing;
+    await this.#store(replica, { phase: "removing" });
     await this.#parts.hosted.remove(groupId);
     if (isDeletedPartition(this.#parts.source.entries().get(groupId)?.entry)) {
       // This incarnation never votes again, because a node joins only with metadata that is confirmed as current.
@@ -462,21 +480,70 @@ export class GroupReconciler {
 
   /** Stops a replica once a voter has confirmed that this node was removed, or if it never was a member. */
   #leave(replica: ReconciledGroup, revision: number): void {
-    const { group, groupId, record } = replica;
+    const { group, record } = replica;
     const isMember =
       group?.configuration.members.length !== 0 && group?.status().isRemoved !== true;
     if (record === null || isMember) {
       this.#later();
       return;
     }
+    this.#begin(replica, revision, () => this.#stopMoved(replica));
+  }
+
+  async #stopMoved(replica: ReconciledGroup): Promise<void> {
+    const { groupId } = replica;
+    await this.#store(replica, { phase: "left" });
+    await this.#parts.hosted.stop(groupId);
+    replica.group = null;
+    this.#parts.logger.info({ groupId }, "node left the group; its data is kept");
+  }
+
+  /** Gives up the files of a moved replica once the group does not need them. Returns whether that step has started. */
+  #release(replica: ReconciledGroup, entry: GroupEntry | undefined, revision: number): boolean {
+    const { groupId, record } = replica;
+    const { hosted, moved, deletesMoved } = this.#parts;
+    if (entry === undefined || record?.files !== undefined || !deletesMoved(entry.kind)) {
+      return false;
+    }
+    const replacement = moved.replacementOf(groupId, entry);
+    if (replacement === undefined) {
+      this.#later();
+      return false;
+    }
     this.#begin(replica, revision, async () => {
-      const left = { ...record, phase: "left" } as const;
-      await this.#parts.records.write(groupId, left);
-      replica.record = left;
-      await this.#parts.hosted.stop(groupId);
-      replica.group = null;
-      this.#parts.logger.info({ groupId }, "node left the group; its data is kept");
+      // A node that was down during the move may know no voter that can confirm its removal.
+      if (record?.phase !== "left" || replica.group !== null) {
+        await this.#stopMoved(replica);
+      }
+      const lastTerm = await hosted.lastTermOf(groupId, entry);
+      await this.#store(
+        replica,
+        lastTerm !== null && replacement.mayLack(lastTerm)
+          ? { files: "abandoned" }
+          : { files: "deleting", began: [] },
+      );
     });
+    return true;
+  }
+
+  async #free(replica: ReconciledGroup): Promise<void> {
+    const { groupId } = replica;
+    await this.#parts.hosted.remove(groupId);
+    await this.#store(replica, { files: "deleted" });
+    this.#parts.logger.info({ groupId }, "deleted the data of a moved replica");
+  }
+
+  async #store(replica: ReconciledGroup, change: Partial<GroupRecord>): Promise<void> {
+    const next: GroupRecord = {
+      entry: null,
+      revision: 0,
+      phase: "here",
+      began: [],
+      ...replica.record,
+      ...change,
+    };
+    await this.#parts.records.write(replica.groupId, next);
+    replica.record = next;
   }
 
   /** Takes the next step from the current voters to those in the cluster metadata. */

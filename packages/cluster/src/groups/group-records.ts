@@ -21,6 +21,7 @@ const RECORD = z.object({
   entry: z.unknown(),
   revision: z.int().min(0),
   phase: z.enum(["here", "left", "removing"]),
+  files: z.enum(["deleting", "deleted", "abandoned"]).optional(),
   began: z.array(z.object({ nodeId: z.int(), host: z.string(), port: z.int() })),
 });
 

@@ -10,6 +10,7 @@ import {
 import { DiscardedEntryError } from "@dt/raft/internal";
 import type { DataDirectory, FileLogOptions } from "@dt/raft-log-file";
 import { addBackupService } from "../backup/backup-service.ts";
+import { errorCode } from "../error-code.ts";
 import { FIRST_WITNESS, type GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { DroppedFiles } from "../recovery/dropped-files.ts";
@@ -94,7 +95,7 @@ export class HostedGroups {
     events: GroupEvents,
   ): Promise<RaftGroup<never>> {
     if (this.#outdated.has(groupId)) {
-      await this.#setAside(groupId);
+      await this.setAside(groupId);
     }
     // A replica that has failed may still hold the log and its own files open.
     await this.#stop(groupId, "failed");
@@ -120,7 +121,7 @@ export class HostedGroups {
   }
 
   /** Saves a replica's files for inspection, and empties it so that the leader of the new history can fill it. */
-  async #setAside(groupId: number): Promise<void> {
+  async setAside(groupId: number): Promise<void> {
     await this.#raft.removeGroup(groupId, { keepData: true });
     const dropped = new DroppedFiles(this.#data.path);
     await dropped.save(groupId, (file) => (file === "status" ? "copy" : "link"));
@@ -220,6 +221,23 @@ export class HostedGroups {
   /** Stops a group and keeps its data. */
   stop(groupId: number): Promise<void> {
     return this.#stop(groupId, "moved");
+  }
+
+  /** The term of the last entry of a stopped replica. Null if its log is empty, and 0 if it is corrupt. */
+  async lastTermOf(groupId: number, { incarnation }: GroupEntry): Promise<number | null> {
+    const log = this.#data.log(groupId, this.#config.storage);
+    try {
+      log.setIncarnation(incarnation);
+      const { lastIndex, termRuns, prevTerm } = await log.open();
+      return lastIndex === 0 ? null : (termRuns.at(-1)?.term ?? prevTerm);
+    } catch (error) {
+      if (errorCode(error) === "DT_LOG_CORRUPT") {
+        return 0;
+      }
+      throw error;
+    } finally {
+      await log.close();
+    }
   }
 
   /** Deletes the files that a kind has left for an earlier replica of the group. */

@@ -9,9 +9,14 @@ export interface GroupRecord {
   /** The revision of the entry in the cluster metadata. */
   readonly revision: number;
   /**
-   * `here`: the node is a member. `left`: the node has left and keeps the data. `removing`: the data is being deleted.
+   * `here`: the node is a member. `left`: the node has left. `removing`: the group was removed, and the data is being deleted.
    */
   readonly phase: "here" | "left" | "removing";
+  /**
+   * What became of the files after the node left. `abandoned` files stay, because a recovery may have discarded some of their
+   * entries. The record outlasts `deleted` ones, because a returning initial member must not start the group again.
+   */
+  readonly files?: "deleting" | "deleted" | "abandoned" | undefined;
   /** The initial voters of this replica. Empty for a node that was added later. */
   readonly began: readonly Member[];
 }
@@ -32,8 +37,12 @@ export type Step =
   | { readonly kind: "run"; readonly entry: GroupEntry; readonly problem: ServerError | null }
   /** The replica keeps running until the group has removed it. */
   | { readonly kind: "leave"; readonly entry: GroupEntry }
-  /** The data is kept, but the replica does not run. */
-  | { readonly kind: "rest"; readonly problem: ServerError | null }
+  /** The data is kept, but the replica does not run. `entry` is set if the group has moved away. */
+  | { readonly kind: "rest"; readonly problem: ServerError | null; readonly entry?: GroupEntry }
+  /** The files of a moved replica are deleted. */
+  | { readonly kind: "free" }
+  /** The files move to `dropped/`, because the node must join a group that a recovery has started empty. */
+  | { readonly kind: "set-aside" }
   | { readonly kind: "remove" };
 
 const NONE: Step = { kind: "none" };
@@ -50,6 +59,9 @@ export function nextStep(
 ): Step {
   if (local?.phase === "removing") {
     return { kind: "remove" };
+  }
+  if (local?.files === "deleting") {
+    return { kind: "free" };
   }
   if (seen === null) {
     return keep(local, other(groupId, "not in the cluster metadata"));
@@ -79,8 +91,15 @@ export function nextStep(
   }
   const { incarnation } = local.entry;
   const removed = entry.state === "removed" ? entry.incarnation : (entry.previous ?? 0);
-  if (incarnation <= removed) {
+  if (incarnation <= removed || (local.files === "deleted" && incarnation < entry.incarnation)) {
     return { kind: "remove" };
+  }
+  if (
+    incarnation < entry.incarnation &&
+    entry.firstTerm !== undefined &&
+    entry.members.includes(nodeId)
+  ) {
+    return { kind: "set-aside" };
   }
   if (incarnation !== entry.incarnation) {
     const reason = `this node has incarnation ${incarnation}, but the cluster metadata has incarnation ${entry.incarnation}`;
@@ -96,9 +115,13 @@ export function nextStep(
     );
   }
   if (!entry.members.includes(nodeId)) {
-    return local.phase === "left" ? { kind: "rest", problem: null } : { kind: "leave", entry };
+    return local.phase === "left"
+      ? { kind: "rest", problem: null, entry }
+      : { kind: "leave", entry };
   }
-  return { kind: "run", entry, problem: null };
+  return local.files === "deleted"
+    ? { kind: "join", entry }
+    : { kind: "run", entry, problem: null };
 }
 
 /** Leaves the replica in its current state. */

@@ -54,6 +54,8 @@ export interface NewGroup {
   readonly hasWitness?: boolean | undefined;
   /** The preferred leader zones, best first. Default: those of the cluster. */
   readonly leaderZones?: readonly string[] | undefined;
+  /** The unavailable nodes. Those in `members` start their replicas when they return, and the others get the missing ones. @internal */
+  readonly awaited?: readonly number[];
 }
 
 /** The properties of a group that can be changed while it runs. */
@@ -69,6 +71,8 @@ export interface GroupChange {
   readonly options?: GroupOptions;
   /** The preferred leader zones, best first. An empty list selects those of the cluster. */
   readonly leaderZones?: readonly string[];
+  /** The unavailable nodes, which get the missing replicas when they return. @internal */
+  readonly awaited?: readonly number[];
 }
 
 /** Options of `GroupAdmin` and `ClusterAdmin`. */
@@ -264,7 +268,7 @@ export class GroupAdmin {
         await sleep(PAUSE_MS);
         continue;
       }
-      checkNewGroup({ groupId, ...entry }, before, responses);
+      checkNewGroup({ ...group, groupId }, before, responses);
       await this.#createWitness(groupId, entry);
       const revision = await this.#store(groupId, entry, before?.revision ?? 0);
       if (revision !== null) {
@@ -282,12 +286,13 @@ export class GroupAdmin {
     return this.addPlanned(() => groups);
   }
 
-  /** Like `addAll`, for groups that `plan` derives from the existing groups, the reachable nodes and the config group's voters. @internal */
+  /** Like `addAll`, for groups that `plan` derives from the existing groups, the reachable nodes, the config group's voters and the unreachable nodes. @internal */
   async addPlanned(
     plan: (
       listed: readonly ListedGroup[],
       reachable: LabelsByNode,
       voters: readonly number[],
+      unreachable: readonly number[],
     ) => readonly NewGroup[],
   ): Promise<ListedGroup[]> {
     const timeoutMs = this.#timeoutMs;
@@ -306,7 +311,11 @@ export class GroupAdmin {
     const reachable = labelsByNode(
       responses.flatMap(({ nodeId, report }) => (report === null ? [] : { ...report, nodeId })),
     );
-    const groups = plan(listed, reachable, voters);
+    const abandoned = responses.flatMap(({ report }) => report?.abandoned?.nodeIds ?? []);
+    const unreachable = members
+      .map(({ nodeId }) => nodeId)
+      .filter((id) => !reachable.has(id) && !abandoned.includes(id));
+    const groups = plan(listed, reachable, voters, unreachable);
     // A group that another caller has added since the list is no obstacle: its id is skipped below.
     const taken = new Set<number>();
     for (const { report } of responses) {
@@ -354,14 +363,7 @@ export class GroupAdmin {
       if (entry.state === "removed") {
         throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
       }
-      const { length } = change.members ?? entry.members;
-      const resized = length === entry.members.length ? {} : { replicas: length };
-      const { wantsWitness: _earlier, ...rest } = entry;
-      const isResize = change.members !== undefined && change.replicas !== undefined;
-      const next = checkGroupEntry(groupId, { ...rest, ...resized, ...change });
-      const wantsWitness = isResize ? entry.witness === undefined : entry.wantsWitness;
-      const unfinished = { ...next, wantsWitness };
-      return awaitsWitnessChange(unfinished) ? unfinished : next;
+      return changedEntry(groupId, entry, change);
     });
   }
 
@@ -374,13 +376,13 @@ export class GroupAdmin {
   }
 
   /**
-   * Makes the witness change that a resize has left. Does nothing if the group has no leader, does not have its
-   * members yet, or if its entry has changed since it was listed.
+   * Returns the entry with the witness change that a resize has left, without storing it. Null if there is none, or if the
+   * group has no leader or does not have its members yet.
    * @internal
    */
-  async finishResize({ groupId, entry, revision }: ListedGroup): Promise<void> {
+  async entryAfterResize(groupId: number, entry: GroupEntry): Promise<GroupEntry | null> {
     if (!awaitsWitnessChange(entry)) {
-      return;
+      return null;
     }
     const status = await new RaftAdmin(this.#raft, groupId)
       .status({ timeoutMs: RESPONSE_MS })
@@ -388,11 +390,9 @@ export class GroupAdmin {
     const { voters = [], nextVoters = [], witnesses = [] } = status?.configuration ?? {};
     const replicas = voters.filter((id) => !witnesses.includes(id));
     const isDecided = status !== null && status.configurationIndex <= status.commitIndex;
-    if (isDecided && nextVoters.length === 0 && areSameNodes(replicas, entry.members)) {
-      await this.#edit(groupId, (now, current) =>
-        current === revision ? this.#withWitness(groupId, now, now.wantsWitness === true) : null,
-      );
-    }
+    return isDecided && nextVoters.length === 0 && areSameNodes(replicas, entry.members)
+      ? this.#withWitness(groupId, entry, entry.wantsWitness === true)
+      : null;
   }
 
   /** Creates the record of a new witness. Returns null if the entry needs no change. */
@@ -575,7 +575,7 @@ export class GroupAdmin {
   /** `edit` returns null to leave the entry unchanged. */
   async #edit(
     groupId: number,
-    edit: (entry: GroupEntry, revision: number) => GroupEntry | null | Promise<GroupEntry | null>,
+    edit: (entry: GroupEntry) => GroupEntry | null | Promise<GroupEntry | null>,
   ): Promise<ListedGroup> {
     for (;;) {
       const before = await this.get(groupId);
@@ -585,7 +585,7 @@ export class GroupAdmin {
       if (before.entry instanceof ServerError) {
         throw before.entry;
       }
-      const entry = await edit(before.entry, before.revision);
+      const entry = await edit(before.entry);
       if (entry === null) {
         return before;
       }
@@ -613,6 +613,32 @@ export class GroupAdmin {
     );
     return result.isSwapped ? result.revision : null;
   }
+}
+
+/** The entry after `GroupAdmin.change`. Throws DT_SERVER_GROUP_INVALID. */
+export function changedEntry(
+  groupId: number,
+  entry: GroupEntry,
+  { awaited = entry.awaited, ...change }: GroupChange,
+): GroupEntry {
+  const { length } = change.members ?? entry.members;
+  const resized = length === entry.members.length ? {} : { replicas: length };
+  const { wantsWitness: _earlier, awaited: _before, ...rest } = entry;
+  const isResize = change.members !== undefined && change.replicas !== undefined;
+  const checked = checkGroupEntry(groupId, { ...rest, ...resized, ...change });
+  const next = { ...checked, ...awaiting(checked.members, checked.replicas ?? 0, awaited) };
+  const wantsWitness = isResize ? entry.witness === undefined : entry.wantsWitness;
+  const unfinished = { ...next, wantsWitness };
+  return awaitsWitnessChange(unfinished) ? unfinished : next;
+}
+
+function awaiting(
+  members: readonly number[],
+  replicas: number,
+  unavailable: readonly number[] = [],
+): Pick<GroupEntry, "awaited"> {
+  const awaited = unavailable.filter((id) => !members.includes(id));
+  return members.length < replicas && awaited.length > 0 ? { awaited } : {};
 }
 
 /** One above the highest id ever used. `listed` is in id order. */
@@ -649,6 +675,7 @@ function newEntry(
     topic,
     leaderZones,
     hasWitness = false,
+    awaited,
   }: NewGroup,
   previous: number | null,
 ): GroupEntry {
@@ -664,6 +691,7 @@ function newEntry(
     ...(previous === null ? {} : { previous }),
     ...(topic === undefined ? {} : { topic }),
     ...(leaderZones && { leaderZones }),
+    ...awaiting(members, replicas, awaited),
     ...(hasWitness ? { witness: FIRST_WITNESS } : {}),
   });
 }

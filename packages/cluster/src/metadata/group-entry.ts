@@ -36,6 +36,8 @@ const ENTRY = z
     founders: nodeIds.optional(),
     /** The wanted replica count, which may exceed `members`. Earlier versions store none: see `wantedReplicas`. */
     replicas: z.int().min(1).optional(),
+    /** The nodes that were unavailable when the group got too few members. They get the missing replicas when they return. */
+    awaited: nodeIds.optional(),
     /** The id of the witness of a group with two members. It is not a node. */
     witness: z.int().min(1).max(MAX_ID).optional(),
     /** Set while a resize has yet to add (true) or remove (false) the witness. */

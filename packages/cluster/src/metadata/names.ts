@@ -14,3 +14,10 @@ export const PARTITION_KIND = "partition";
 export const COORDINATOR_KIND = "consumers";
 /** The parent key of the topics in the cluster metadata: `topics/<name>`. */
 export const TOPICS = "topics";
+
+export const BUILT_IN_KINDS: readonly string[] = [
+  TREE_KIND,
+  FLAT_KIND,
+  PARTITION_KIND,
+  COORDINATOR_KIND,
+];

@@ -8,6 +8,8 @@ export interface WantedGroup {
   readonly groupId: number;
   readonly kind: string;
   readonly members: readonly number[];
+  /** These members need not respond. */
+  readonly awaited?: readonly number[];
 }
 
 /**
@@ -16,14 +18,14 @@ export interface WantedGroup {
  * find. A node that returns later deletes its old data before it joins the new group.
  */
 export function problemsOf(
-  { groupId, kind, members }: WantedGroup,
+  { groupId, kind, members, awaited = [] }: WantedGroup,
   before: ListedGroup | null,
   responses: readonly NodeResponse[],
 ): string[] {
   const problems: string[] = [];
   /** The members that lack this kind, keyed by the kinds that they support. */
   const lacking = new Map<string, number[]>();
-  for (const nodeId of members) {
+  for (const nodeId of members.filter((id) => !awaited.includes(id))) {
     const response = responses.find((each) => each.nodeId === nodeId);
     if (response === undefined) {
       problems.push(`node ${nodeId} is not a member of the cluster`);

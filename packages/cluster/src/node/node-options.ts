@@ -59,6 +59,11 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly advertise?: HostPort | undefined;
   /** The group kinds that this node can host besides `tree` and `flat`, by name. */
   readonly kinds?: Readonly<Record<string, GroupKind>> | undefined;
+  /**
+   * Deletes the log, the snapshots and the `directory` of an application's replica after it has moved to another node, as for the built-in
+   * kinds. A kind that stores files elsewhere must then delete them when it is closed as `moved`. Default: false.
+   */
+  readonly deleteMovedReplicas?: boolean | undefined;
   /** The default options of all groups. */
   readonly group?: GroupOptions | undefined;
   /** The options of each group's log. */

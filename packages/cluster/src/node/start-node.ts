@@ -37,16 +37,17 @@ import { GroupKinds } from "../groups/group-kinds.ts";
 import { GroupReconciler } from "../groups/group-reconciler.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import { HostedGroups } from "../groups/hosted-groups.ts";
+import { MovedReplicas } from "../groups/moved-replicas.ts";
 import { MemberWatch } from "../health/member-watch.ts";
 import { NodeHealth } from "../health/node-health.ts";
 import { Scrubber } from "../health/scrubber.ts";
 import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
-import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { BUILT_IN_KINDS, CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { finishResizes } from "../placement/finish-resizes.ts";
 import { applyStaged } from "../recovery/staged-recovery.ts";
 import { addSurvivorService } from "../recovery/survivor-service.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
-import { finishResizes } from "../witness/finish-resizes.ts";
 import { addWitnessService } from "../witness/witness-service.ts";
 import { Announcer } from "../zones/announcer.ts";
 import { encodeNodeEntry, labelsOf } from "../zones/labels.ts";
@@ -169,6 +170,9 @@ function resolve(options: NodeOptions<unknown>) {
     },
     labels,
     kinds,
+    deletesMoved: (kind: string): boolean =>
+      options.deleteMovedReplicas === true ||
+      (BUILT_IN_KINDS.includes(kind) && options.kinds?.[kind] === undefined),
     logger,
     rpc,
     group: resolveGroupOptions(options.group ?? {}),
@@ -343,6 +347,8 @@ class NodeHost {
       source,
       records: new GroupRecords(directory, directory.fileSystem),
       hosted: this.#hosted,
+      moved: new MovedReplicas(nodeId, client),
+      deletesMoved: this.#settings.deletesMoved,
       logger: groupsLogger,
     });
     this.#reconciler = reconciler;
@@ -410,10 +416,7 @@ class NodeHost {
       });
     }
     addWitnessService(commands, group, stateMachine);
-    leaderTasks.add(
-      (term) => finishResizes(term, source, client),
-      (err) => groupsLogger.warn({ err }, "cannot finish a resize; retrying"),
-    );
+    leaderTasks.add((term) => finishResizes(term, group, source, client, groupsLogger));
     addAclService(commands, { group, acl, security, logger: auditLogger, audit: this.#audit });
     return {
       ...node,

@@ -1,8 +1,13 @@
 import { join } from "node:path";
 import { KvStateMachine, surveyTree, valuesIn } from "@dt/kv";
-import { EntryType } from "@dt/raft";
-import { inspectLog, inspectSnapshots, readStoredSnapshot } from "@dt/raft-log-file";
-import type { ReadOnlyView } from "@dt/raft-log-file/internal";
+import { decodeConfigPayload, EntryType, type Member } from "@dt/raft";
+import {
+  inspectLog,
+  inspectSnapshots,
+  readStoredSnapshot,
+  type FileSystem,
+} from "@dt/raft-log-file";
+import { openReadOnly, type ReadOnlyView } from "@dt/raft-log-file/internal";
 import { scanSnapshot } from "../backup/scan.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, TOPICS } from "../metadata/names.ts";
@@ -37,6 +42,18 @@ export async function readMetadata(view: ReadOnlyView): Promise<ClusterMetadata 
     ),
   );
   return revision === 0 ? null : { revision, entries: groupEntriesIn(directory), partitions };
+}
+
+/** The nodes that a stopped node knows. Empty if they are still the initial members. Rejects with the errors of the log. */
+export async function readMembers(
+  dataDir: string,
+  fileSystem: FileSystem,
+): Promise<readonly Member[]> {
+  await using view = await openReadOnly(dataDir, fileSystem);
+  const group = { groupId: CONFIG_GROUP_ID, entry: null };
+  return await OfflineReplica.use(view.data, group, null, ({ config }) =>
+    config === null ? [] : decodeConfigPayload(config.payload).members,
+  );
 }
 
 function groupsOfTopic(entry: Buffer): readonly number[] {

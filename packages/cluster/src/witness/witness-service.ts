@@ -1,16 +1,8 @@
 import { dirname } from "node:path/posix";
-import { ByteWriter } from "@dt/codec";
 import { messageOf } from "@dt/codec/internal";
-import {
-  DIRECTORY_KINDS,
-  encodeCas,
-  EntryKind,
-  valuesIn,
-  type KvResult,
-  type KvStateMachine,
-} from "@dt/kv";
+import { valuesIn, type KvResult, type KvStateMachine } from "@dt/kv";
 import type { RaftGroup, WitnessPlace } from "@dt/raft";
-import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import { addService, ServiceError, type CommandTable } from "@dt/rpc";
 import { WITNESS_COMMANDS } from "../commands.ts";
 import {
   WitnessesDefinition,
@@ -27,6 +19,7 @@ import {
   toWord,
   witnessKey,
 } from "./witness-entry.ts";
+import { swapLocally } from "../metadata/swap-locally.ts";
 import { whenReadable } from "../groups/when-readable.ts";
 
 type ConfigGroup = Pick<RaftGroup<KvResult>, "read" | "propose">;
@@ -86,19 +79,5 @@ async function exchange(
   if (record === null || (version === 0 && !isNew(record))) {
     throw new Error("a new witness record must not contain a vote");
   }
-  const writer = new ByteWriter();
-  encodeCas(writer, { key, expected: { revision: version }, value: encodeRecord(record) });
-  return new Promise((resolve, reject) => {
-    group.propose(DIRECTORY_KINDS + EntryKind.cas, writer.buf, 0, writer.pos, {
-      succeed: (result) => {
-        if (typeof result === "object" && "isSwapped" in result) {
-          resolve(result.isSwapped);
-        } else {
-          const message = "all nodes must run this version first; see dt cluster status";
-          reject(new ServiceError(Status.notSupported, "DT_KV_UNKNOWN_COMMAND", message));
-        }
-      },
-      fail: reject,
-    });
-  });
+  return swapLocally(group, key, version, encodeRecord(record));
 }

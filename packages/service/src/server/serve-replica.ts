@@ -35,6 +35,7 @@ const SHARD_REPLICAS = 3;
 const PASSED = [
   "dataDir",
   "kinds",
+  "deleteMovedReplicas",
   "group",
   "storage",
   "rpc",

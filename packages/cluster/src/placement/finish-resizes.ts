@@ -1,0 +1,93 @@
+import type { KvResult } from "@dt/kv";
+import type { Logger, RaftGroup } from "@dt/raft";
+import { startsHistory } from "@dt/raft/internal";
+import { askNodes, reportedGroups, type NodeResponse } from "../admin/node-reports.ts";
+import { ServerError } from "../errors.ts";
+import { changedEntry, GroupAdmin } from "../metadata/group-admin.ts";
+import { encodeGroupEntry, groupKey, type GroupEntry } from "../metadata/group-entry.ts";
+import type { LocalMetadata } from "../metadata/local-metadata.ts";
+import { swapLocally } from "../metadata/swap-locally.ts";
+import { awaitsWitnessChange } from "../metadata/wanted-replicas.ts";
+import type { LeaderTerm } from "../node/leader-tasks.ts";
+import type { NodeClient } from "../node/node-client.ts";
+import { recoveredEntry } from "../recovery/recovered-groups.ts";
+import { Spread } from "./spread.ts";
+
+const CHECK_MS = 5000;
+const RESPONSE_MS = 2000;
+
+/**
+ * A task of the config group's leader. It finishes what a command could not: it adds replicas on the nodes that were unavailable,
+ * adds and removes witnesses, and cancels a move to nodes that a recovery has abandoned.
+ */
+export async function finishResizes(
+  term: LeaderTerm,
+  group: RaftGroup<KvResult>,
+  source: LocalMetadata,
+  client: NodeClient,
+  logger: Logger,
+): Promise<void> {
+  const isNode = (id: number): boolean => source.member(id) !== null;
+  const isUnfinished = (entry: GroupEntry | ServerError): entry is GroupEntry =>
+    !(entry instanceof ServerError) &&
+    entry.state === "wanted" &&
+    (!entry.members.some(isNode) || awaitedBy(entry).some(isNode) || awaitsWitnessChange(entry));
+  // A newer entry is left to the command that wrote it.
+  for (let seen = source.revision; await term.sleep(CHECK_MS); seen = source.revision) {
+    const due = [...source.entries()].flatMap(([groupId, { entry, revision }]) =>
+      revision <= seen && isUnfinished(entry) ? { groupId, entry, revision } : [],
+    );
+    if (due.length === 0) {
+      continue;
+    }
+    const responses = await askNodes(client.raft, group.configuration.members, RESPONSE_MS);
+    const reported = reportedGroups(responses);
+    for (const { groupId, entry, revision } of due) {
+      const leader = reported(groupId, entry).find(({ nodeId, leaderId }) => nodeId === leaderId);
+      if (leader === undefined || term.signal.aborted) {
+        continue;
+      }
+      try {
+        const next =
+          !entry.members.some(isNode) && startsHistory(0, leader.term)
+            ? recoveredEntry(entry, leader.voters)
+            : (grownEntry(groupId, entry, responses, source) ??
+              (await new GroupAdmin(client.raft).entryAfterResize(groupId, entry)));
+        if (next !== null) {
+          await swapLocally(group, groupKey(groupId), revision, encodeGroupEntry(groupId, next));
+        }
+      } catch (err) {
+        logger.warn({ groupId, err }, "cannot finish a resize; retrying");
+      }
+    }
+  }
+}
+
+/** An earlier version keeps `awaited` when it changes the members. */
+function awaitedBy({ members, replicas = 0, awaited = [] }: GroupEntry): readonly number[] {
+  return members.length < replicas ? awaited.filter((id) => !members.includes(id)) : [];
+}
+
+/** Adds the awaited nodes that have returned. Null if there are none. */
+function grownEntry(
+  groupId: number,
+  entry: GroupEntry,
+  responses: readonly NodeResponse[],
+  source: LocalMetadata,
+): GroupEntry | null {
+  const { kind, members, replicas = 0 } = entry;
+  const awaited = awaitedBy(entry);
+  const returned = awaited.filter(
+    (id) =>
+      !responses.some(({ report }) => report?.abandoned?.nodeIds.includes(id)) &&
+      responses.some(
+        ({ report }) => report?.nodeId === id && !report.isDrained && report.kinds.includes(kind),
+      ),
+  );
+  const { nodes, leaderZones } = source.topology();
+  const spread = new Spread(nodes, entry.leaderZones ?? leaderZones);
+  const added = spread.choose(replicas - members.length, returned, members);
+  return added.length === 0
+    ? null
+    : changedEntry(groupId, entry, { members: [...members, ...added], replicas, awaited });
+}
