@@ -156,6 +156,8 @@ spec:
             - name: DT_MACHINE
               valueFrom:
                 fieldRef: { fieldPath: spec.nodeName }
+            - name: DT_CLUSTER_SEED
+              value: dt-all:7001
             # These variables configure the dt command, for preStop and `kubectl exec`.
             - { name: DT_ENDPOINTS, value: "$(POD_NAME).dt:7001" }
           ports:

@@ -3,6 +3,7 @@ import { ExitCode, ServerError } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
 import type { RaftError } from "@dt/raft";
 import type { Logger } from "pino";
+import { contactsOf, readFormerMembership } from "./bootstrap/former-peers.ts";
 import { joinCluster } from "./bootstrap/join-cluster.ts";
 import { resolveNodeIdentity } from "./bootstrap/node-identity.ts";
 import { setAside, wasRemoved } from "./bootstrap/removed-node.ts";
@@ -164,7 +165,9 @@ async function serveUntilStopped(
   reload.serve(server);
   if (given.nodeId === 0) {
     const security = new Security(config.security);
-    const way = { ...config, members: given.members };
+    const former = await readFormerMembership(given, logger, deps.fileSystem);
+    // This node names the current members to its own client.
+    const way = { ...config, contacts: [...contactsOf(given, former), config.advertise] };
     const isRemoved =
       rejoins &&
       (await wasRemoved(way, security, logger, stopping.signal).catch((error: unknown) =>

@@ -57,6 +57,8 @@ spec:
             - name: DT_MACHINE
               valueFrom:
                 fieldRef: { fieldPath: spec.nodeName }
+            - name: DT_CLUSTER_SEED
+              value: {{ include "dt.name" . }}-all{{ regexFind "[.].*" (include "dt.domain" .) }}:7001
             # These variables configure the dt command, for preStop and `kubectl exec`.
             - { name: DT_ENDPOINTS, value: "$(POD_NAME).{{ include "dt.domain" . }}:7001" }
             {{- with include "dt.login" . | trim }}{{ nindent 12 . }}{{ end }}

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { HostPort } from "@dt/cluster";
 import { errorCode, formatAddress, DISCOVER_COMMAND } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { RpcClient, RpcServer } from "@dt/rpc";
@@ -10,6 +11,9 @@ const UNKNOWN_COMMAND = "DT_RPC_UNKNOWN_COMMAND";
 
 const PAUSE_MS = 500;
 const CALL_MS = 1000;
+/** A load balancer sends each connection to a random node. These miss one node of four with a probability of 1 in a million. */
+const SEED_CONNECTIONS = 48;
+const SEED_MS = 5000;
 /** Interval of the log line about missing members. */
 const LOG_INTERVAL_MS = 30_000;
 
@@ -50,8 +54,8 @@ export class Discovery {
 
 /**
  * Decides whether this node, which has no data, bootstraps a new cluster. It does so only if it has
- * seen every other initial member without data during this process's life, which proves that no
- * cluster existed. A node that lost its disk finds the others serving. While any member is
+ * seen every other initial member without data during this process's life, and the seed shows no
+ * later node. A node that lost its disk finds the others serving. While any member is
  * unreachable, nobody bootstraps. Resolves with false if the cluster exists.
  */
 export async function isBootstrapping(
@@ -72,17 +76,15 @@ export async function isBootstrapping(
     }
     request.replyBytes(Buffer.from(clusterId));
   });
-  const clients = others.map(({ host, port }) => {
-    const address = { host, port };
-    const identity = { clusterId };
-    return new RpcClient({
+  const clientOf = ({ host, port }: HostPort): RpcClient =>
+    new RpcClient({
       ...security.clientOptions,
-      address,
-      identity,
+      address: { host, port },
+      identity: { clusterId },
       connectTimeoutMs: CALL_MS,
       reconnectMaxMs: PAUSE_MS,
     });
-  });
+  const clients = others.map(clientOf);
   try {
     if (nodeId !== 0) {
       await server.listen({ ...listen, exclusive: true });
@@ -98,7 +100,11 @@ export async function isBootstrapping(
         return false;
       }
       const missing = others.filter((member) => discovery.missing.includes(member.nodeId));
-      if (nodeId !== 0 && missing.length === 0) {
+      const mayBootstrap = nodeId !== 0 && missing.length === 0;
+      if (await findsLaterNode(config, clientOf, mayBootstrap ? SEED_CONNECTIONS : 1, logger)) {
+        return false;
+      }
+      if (mayBootstrap) {
         return true;
       }
       if (performance.now() - loggedMs >= LOG_INTERVAL_MS) {
@@ -114,6 +120,33 @@ export async function isBootstrapping(
   } finally {
     await Promise.all([...clients.map((client) => client.close()), server.close({ drainMs: 0 })]);
   }
+}
+
+/** Whether `cluster.seed` reaches a node that is not an initial member. Such a node can outlive the data of all initial members. */
+async function findsLaterNode(
+  { seed, members, clusterId }: ServerConfig,
+  clientOf: (address: HostPort) => RpcClient,
+  connections: number,
+  logger: Logger,
+): Promise<boolean> {
+  if (seed === undefined) {
+    return false;
+  }
+  const ask = async (): Promise<boolean> => {
+    await using client = clientOf(seed);
+    await client.connect({ timeoutMs: SEED_MS });
+    const peer = client.connection?.peer;
+    return (
+      peer?.clusterId === clusterId &&
+      peer.nodeId !== 0 &&
+      members.every(({ nodeId }) => nodeId !== peer.nodeId)
+    );
+  };
+  const results = await Promise.allSettled(Array.from({ length: connections }, ask));
+  if (connections > 1 && results.every((result) => result.status === "rejected")) {
+    logger.warn({ error: results[0]?.reason }, "cannot ask cluster.seed for an existing cluster");
+  }
+  return results.some((result) => result.status === "fulfilled" && result.value);
 }
 
 /** Returns true if the cluster existed before this node. */
@@ -134,6 +167,8 @@ async function meet(
     return false;
   } catch (error) {
     // A member that is down, is starting or rejects the credentials is retried.
-    return errorCode(error) === UNKNOWN_COMMAND && !discovery.onServing(member.nodeId);
+    return (
+      errorCode(error) === UNKNOWN_COMMAND && (nodeId === 0 || !discovery.onServing(member.nodeId))
+    );
   }
 }

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
+import { ClusterAdmin, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
 import { errorCode } from "@dt/cluster/internal";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import type { Logger } from "pino";
@@ -10,9 +10,12 @@ import { NodeRecords } from "./node-records.ts";
 const TRY_MS = 10_000;
 const PAUSE_MS = 1000;
 
+/** `contacts` are the addresses at which the node looks for its cluster. Default: the initial members. */
+export type JoinConfig = ServerConfig & { readonly contacts?: readonly HostPort[] };
+
 /** Allocates a node id from an existing cluster. Waits until the cluster has a leader. */
 export async function allocateNodeId(
-  config: ServerConfig,
+  config: JoinConfig,
   security: Security,
   logger: Logger,
   signal: AbortSignal,
@@ -48,7 +51,7 @@ export async function allocateNodeId(
  * before. Resumes an interrupted join. Never rejects.
  */
 export async function joinCluster(
-  config: ServerConfig,
+  config: JoinConfig,
   security: Security,
   logger: Logger,
   signal: AbortSignal,
@@ -85,7 +88,7 @@ export async function joinCluster(
 
 /** Retries until `work` has a result. Rejects if aborted, or if the cluster permanently rejects the node. */
 export async function untilDone<T>(
-  config: ServerConfig,
+  config: JoinConfig,
   security: Security,
   logger: Logger,
   signal: AbortSignal,
@@ -93,9 +96,10 @@ export async function untilDone<T>(
   retrying: string = "this node cannot join the cluster yet; retrying",
 ): Promise<T> {
   const raft = new RaftClient({
-    endpoints: config.members,
+    endpoints: config.contacts ?? config.members,
     timeoutMs: TRY_MS,
-    rpc: security.clientOptions,
+    // Another cluster may have the address of a former peer.
+    rpc: { ...security.clientOptions, identity: { clusterId: config.clusterId } },
   });
   const onAbort = (): void => void raft.close();
   signal.addEventListener("abort", onAbort);

@@ -3,12 +3,13 @@ import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import { Security } from "../security/security.ts";
 import { isBootstrapping } from "./discovery.ts";
+import { contactsOf, readFormerMembership } from "./former-peers.ts";
 import { allocateNodeId } from "./join-cluster.ts";
 
 /**
  * Resolves `node.id: auto`. A node with data keeps the id in its data. A node without data is either the
  * initial member with its address in a new cluster, or a new node of an existing cluster. A node that
- * lost its data never reuses its old id, because its peers would rely on that data.
+ * lost its data never reuses its old id, because its peers would rely on that data. A former member never bootstraps.
  */
 export async function resolveNodeIdentity(
   config: ServerConfig,
@@ -28,11 +29,18 @@ export async function resolveNodeIdentity(
     ({ host, port }) => host === advertise.host && port === advertise.port,
   );
   const initialId = initialMember?.nodeId ?? 0;
-  if (await isBootstrapping(config, initialId, security, logger, signal)) {
+  const former = await readFormerMembership(config, logger, fileSystem);
+  if (former !== null) {
+    logger.info(
+      { directory: former.directory },
+      "this node was a member, so it waits for its cluster; to create a new cluster, move that directory away",
+    );
+  } else if (await isBootstrapping(config, initialId, security, logger, signal)) {
     logger.info({ nodeId: initialId }, "bootstrapping a new cluster");
     return asNode(fresh, initialId);
   }
-  const nodeId = await allocateNodeId(config, security, logger, signal);
+  const contacts = contactsOf(config, former);
+  const nodeId = await allocateNodeId({ ...config, contacts }, security, logger, signal);
   logger.info({ nodeId }, "the cluster assigned an id to this node");
   return asNode(fresh, nodeId);
 }

@@ -6,14 +6,15 @@ import { nodeFileSystem, type FileSystem } from "@dt/raft-log-file";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Security } from "../security/security.ts";
-import { untilDone } from "./join-cluster.ts";
+import { REMOVED } from "./former-peers.ts";
+import { untilDone, type JoinConfig } from "./join-cluster.ts";
 
 /**
  * Asks whether the cluster has committed the removal of this node, until a leader responds or `signal` is aborted. The node runs
  * meanwhile, because it may be needed for the quorum.
  */
 export function wasRemoved(
-  config: ServerConfig,
+  config: JoinConfig,
   security: Security,
   logger: Logger,
   signal: AbortSignal,
@@ -35,7 +36,7 @@ export async function setAside(
   logger: Logger,
   fileSystem: FileSystem = nodeFileSystem,
 ): Promise<void> {
-  const movedTo = `${dataDir}.removed-${nodeId}`;
+  const movedTo = `${dataDir}${REMOVED}${nodeId}`;
   await startStep(
     ExitCode.dataDirectory,
     `cannot rename the data directory to ${movedTo}`,

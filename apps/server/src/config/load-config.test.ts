@@ -396,6 +396,13 @@ describe("the tls and auth sections", () => {
   });
 });
 
+it("reads cluster.seed from DT_CLUSTER_SEED", () => {
+  const read = (text: string) => parseConfig(MINIMAL, FILE, {}, { DT_CLUSTER_SEED: text }).seed;
+  expect(read("dt-all:7001")).toEqual({ host: "dt-all", port: 7001 });
+  expect(read("")).toBeUndefined();
+  expect(() => read("dt-all")).toThrow('"dt-all" is not host:port');
+});
+
 describe.each([
   ["zone", "DT_ZONE"],
   ["machine", "DT_MACHINE"],

@@ -20,6 +20,7 @@ const NAMES = {
   machine: { path: "node.machine", flag: "--machine", variable: "DT_MACHINE" },
   dataDir: { path: "dataDir", flag: "--data-dir", variable: "DT_DATA_DIR" },
   listen: { path: "listen", flag: "--listen", variable: "DT_LISTEN" },
+  seed: { path: "cluster.seed", flag: "", variable: "DT_CLUSTER_SEED" },
   logLevel: { path: "log.level", flag: "--log-level", variable: "DT_LOG_LEVEL" },
   memoryBudget: {
     path: "memory.budgetBytes",
@@ -63,18 +64,14 @@ export function applyOverrides(
     }
     const from = given === undefined ? variable : flag;
     origins.set(path, from);
-    if (path === "dataDir") {
-      config["dataDir"] = resolve(text);
-    } else if (path === "listen") {
-      const address = parseAddress(text);
-      if (address === null) {
-        problems.push({ path: `listen (from ${from})`, message: `"${text}" is not host:port` });
-      } else {
-        config["listen"] = address;
-      }
+    const parsed = path === "listen" || name === "seed" ? parseAddress(text) : text;
+    const [section = "", key] = path.split(".");
+    if (parsed === null) {
+      problems.push({ path: `${path} (from ${from})`, message: `"${text}" is not host:port` });
+    } else if (key === undefined) {
+      config[section] = path === "dataDir" ? resolve(text) : parsed;
     } else {
-      const [section = "", key = ""] = path.split(".");
-      config[section] = { ...(isRecord(config[section]) && config[section]), [key]: text };
+      config[section] = { ...(isRecord(config[section]) && config[section]), [key]: parsed };
     }
   }
   return { value: config, origins };

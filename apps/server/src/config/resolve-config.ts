@@ -93,6 +93,8 @@ function complete(
     clusterId: cluster.id,
     nodeId: node.id === AUTO ? 0 : node.id,
     ...(node.rejoin && { rejoins: true }),
+    ...(cluster.seed && { seed: cluster.seed }),
+    ...(node.deleteMovedReplicas && { deleteMovedReplicas: true }),
     ...labelsOf(node),
     members: Object.freeze(members),
     dataDir: resolve(baseDir, dataDir),

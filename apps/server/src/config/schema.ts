@@ -193,6 +193,10 @@ export const SECTIONS = {
     join: boolean()
       .default(false)
       .describe("Start without members, listen on `listen`, and wait for `dt cluster add`."),
+    seed: address.describe(
+      "With `node.id: auto`: a `{ host, port }` that reaches any node, such as a load balancer. A node without data " +
+        "joins the cluster that it finds there instead of creating one. The variable `DT_CLUSTER_SEED=HOST:PORT` overrides it.",
+    ),
   }),
   node: z.strictObject({
     id: z
@@ -205,6 +209,11 @@ export const SECTIONS = {
       .describe(
         "With `id: auto`: if the cluster has removed this node, rename its data directory to `DIR.removed-ID` after the next start, " +
           "and join as a new node. The directory's parent must be writable. The node runs with its old data until a leader confirms the removal.",
+      ),
+    deleteMovedReplicas: boolean()
+      .default(false)
+      .describe(
+        "Delete the files of a registered kind's replica after it has moved to another node, as for the built-in kinds.",
       ),
     zone: label.describe(
       "The node's availability zone or data center: 1 to 253 letters, digits, dots, dashes and underscores.",

@@ -34,6 +34,10 @@ export interface ServerConfig extends NodeLabels {
   readonly nodeId: number;
   /** Whether a removed node sets its data aside and joins with a new id. */
   readonly rejoins?: boolean;
+  /** Reaches any node of the cluster. A node without data asks it before it creates a cluster. */
+  readonly seed?: HostPort;
+  /** See `NodeOptions.deleteMovedReplicas` of `dt/cluster`. */
+  readonly deleteMovedReplicas?: boolean;
   /** The initial voters of a new cluster, including this node. Empty for a joining node. */
   readonly members: readonly Member[];
   /** An absolute path. */
