@@ -1,4 +1,5 @@
 import type { GroupRow } from "@dt/cluster";
+import { startsHistory } from "@dt/raft/internal";
 import type { Cluster } from "../cluster/cluster.ts";
 import { groupsOn, type Group } from "../cluster/groups.ts";
 import { DATA_DIR } from "../cluster/machine.ts";
@@ -7,7 +8,7 @@ import { MARK } from "../workloads/application.ts";
 
 /** Longer than the longest backoff of the reconciler. */
 const SETTLE_MS = 90_000;
-const CLEANUP_MS = 15_000;
+const CLEANUP_MS = 30_000;
 
 /** Waits until the faults have ended, all machines form one cluster, and every replica has caught up. Otherwise it ends the run. */
 export async function settle(cluster: Cluster): Promise<void> {
@@ -131,17 +132,22 @@ function leftovers({ machines }: Cluster): string[] {
       const group = groups.find(({ groupId }) => String(groupId) === folder);
       const isNeeded =
         !/^\d/u.test(folder) || group === groups[0] || group?.voters.includes(nodeId) === true;
-      // A group whose id is in use keeps its term and vote.
+      const files = isNeeded ? [] : disk.filesIn(`${DATA_DIR}/${folder}`);
+      const contents = files.map((path) => disk.file(path).content());
+      const record = String(
+        contents[files.findIndex((path) => path.endsWith("/group.json"))] ?? "",
+      );
+      // A replica from before a recovery may have the only copy of discarded writes.
+      const isAbandoned =
+        startsHistory(0, group?.leader?.term ?? 0) &&
+        (record.includes('"abandoned"') || !record.includes(String(group?.entry?.incarnation)));
+      // A group whose id is in use keeps its term, its vote and its record.
       const hasData =
-        !isNeeded &&
-        disk
-          .filesIn(`${DATA_DIR}/${folder}`)
-          .some(
-            (path) =>
-              group === undefined ||
-              path.endsWith("/group.json") ||
-              disk.file(path).content().includes(MARK),
-          );
+        group === undefined
+          ? files.length > 0
+          : !isAbandoned &&
+            ((record !== "" && !record.includes('"deleted"')) ||
+              contents.some((each) => each.includes(MARK)));
       return hasData
         ? `${name} keeps the files of ${group === undefined ? "deleted" : "moved"} group ${folder}`
         : [];

@@ -8,6 +8,8 @@ import type { Layout } from "./layout.ts";
 import { CONFIG_FILE, DATA_DIR, Machine, PORT } from "./machine.ts";
 
 export const CLUSTER_ID = "sim";
+/** The chart's Service for all pods. */
+const SERVICE = "dt-all";
 const USERS = ["node", "admin", "app", "guest"] as const;
 const PASSWORD = "password";
 const PASSWORD_FILE = "/etc/dt/password";
@@ -48,6 +50,7 @@ export class Cluster {
     this.world = world;
     this.layout = layout;
     this.terminal = new Host(world, "operator");
+    world.network.balancers.set(SERVICE, () => this.machines);
     this.terminal.disk.install(PASSWORD_FILE, PASSWORD);
   }
 
@@ -85,6 +88,7 @@ export class Cluster {
       ...settings,
       cluster: {
         id: CLUSTER_ID,
+        ...(hasPods && { seed: { host: SERVICE, port: PORT } }),
         ...(hasPods || this.initialMembers.includes(machine) ? { members } : { join: true }),
       },
       node: {

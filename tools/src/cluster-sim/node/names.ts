@@ -10,7 +10,10 @@ export const lookup: LookupFunction = (name, options, done) => {
     lookups,
   } = process;
   const begin = (): void => {
-    const host = network.hosts.find((each) => each.name === name || each.address === name);
+    const balanced = network.balancers.get(name)?.();
+    const host = balanced
+      ? network.random.pick(balanced)
+      : network.hosts.find((each) => each.name === name || each.address === name);
     const { delayMs, error } = host?.lookup ?? { delayMs: 0 };
     process.after(delayMs + network.latencyMs(), () => {
       lookups.splice(lookups.indexOf(begin), 1);

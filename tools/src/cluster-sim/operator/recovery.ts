@@ -12,6 +12,7 @@ import { Violation } from "../runtime/world.ts";
 import { addNode, balance, replaceNode } from "./nodes.ts";
 
 const SAMPLE_MS = 200;
+const REFRESH_MS = 6000;
 
 export interface Disaster {
   readonly lost: readonly Machine[];
@@ -32,6 +33,10 @@ export async function loseMachines(
   const { world, machines } = cluster;
   const startMs = world.nowMs;
   await settle(cluster);
+  if (cluster.initialMembers.every((each) => lost.includes(each) || !machines.includes(each))) {
+    // A client must have learned of a survivor. It refreshes the members periodically.
+    await world.sleep(REFRESH_MS);
+  }
   const groups = groupsOn(machines);
   // The leader of two replicas must reach the witness to commit without its follower.
   const pair = groups.find(

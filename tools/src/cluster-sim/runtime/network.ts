@@ -24,6 +24,8 @@ export const CUT: Partial<Link> = { maxPacketBytes: -1 };
 /** The hosts and the links between them. */
 export class Network {
   readonly hosts: Host[] = [];
+  /** The hosts behind each load balancer, by its name. */
+  readonly balancers: Map<string, () => readonly Host[]> = new Map();
   readonly random: SimRandom;
   readonly #usualMs: number;
   readonly #impairments = new Set<{ route: Route; link: Partial<Link> }>();

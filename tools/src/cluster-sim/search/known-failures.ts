@@ -16,36 +16,10 @@ export interface Finding {
 /** Faults that are not fixed yet. They do not fail a run. After a fix, move the entry to `MUTATIONS`. */
 export const KNOWN_FAILURES: readonly Finding[] = [
   {
-    id: "moved-replica-frees-no-space",
-    // The files also block their group after a recovery has started it empty.
-    failure: /^leftover: \S+ keeps the files of moved|^command: .*this node has incarnation/u,
-    focus: ["jobs", "resize"],
-    seed: 2,
-  },
-  {
-    id: "topic-created-in-restart-lacks-replica",
-    failure: /^replicas: .* since its creation/u,
-    focus: ["keys", "topic", "kill"],
-    seed: 2,
-  },
-  {
     id: "drain-succeeds-without-draining",
     failure: /^honesty: dt cluster drain succeeded/u,
     focus: ["jobs", "drain", "power"],
     seed: 25,
-  },
-  {
-    id: "fourth-pod-waits-forever",
-    failure: /^convergence: dt-[4-7] never got an id/u,
-    focus: ["pods", "keys", "balance"],
-    seed: 16,
-  },
-  {
-    id: "returning-pods-found-an-empty-cluster",
-    failure: /^convergence: .* lead separate clusters/u,
-    story: /"hasPods":true.*machines return/su,
-    focus: ["pods", "keys", "recover"],
-    seed: 2,
   },
   {
     id: "leader-that-cannot-replicate-stays",

@@ -30,6 +30,49 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 1,
   },
   {
+    id: "moved-replica-frees-no-space",
+    patches: [
+      {
+        file: "cluster/groups/group-reconciler.js",
+        find: "!deletesMoved(entry.kind)",
+        replace: "true",
+      },
+    ],
+    failure: /^leftover: \S+ keeps the files of moved/u,
+    focus: ["jobs", "resize"],
+    seed: 2,
+  },
+  {
+    id: "topic-created-in-restart-lacks-replica",
+    patches: [
+      {
+        file: "cluster/metadata/group-admin.js",
+        find: "voters, unreachable)",
+        replace: "voters, [])",
+      },
+    ],
+    failure: /^replicas: .* since its creation/u,
+    focus: ["keys", "topic", "kill"],
+    seed: 2,
+  },
+  {
+    id: "fourth-pod-waits-forever",
+    patches: [{ file: "server/bootstrap/discovery.js", find: "nodeId === 0 ||", replace: "" }],
+    failure: /^convergence: dt-[4-7] never got an id/u,
+    focus: ["pods", "keys", "balance"],
+    seed: 16,
+  },
+  {
+    id: "returning-pods-found-an-empty-cluster",
+    patches: [
+      { file: "server/bootstrap/node-identity.js", find: "former !== null", replace: "false" },
+      { file: "server/bootstrap/discovery.js", find: "seed === undefined", replace: "true" },
+    ],
+    failure: /^convergence: .* lead separate clusters/u,
+    focus: ["pods", "keys", "recover"],
+    seed: 2,
+  },
+  {
     id: "power-loss-removes-a-restore",
     patches: [
       {

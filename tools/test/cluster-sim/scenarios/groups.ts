@@ -158,7 +158,7 @@ export const SCENARIOS: Scenarios = {
       const [one, ...others] = cluster.nodes as [ScriptedNode, ...ScriptedNode[]];
       await until("a copy", () => (holds(one, groupId, FIRST) ? true : null));
       await clients.groups.change(groupId, { members: [2, 3, 4], options: { maxPendingReads: 7 } });
-      await untilReported([one], groupId, "left");
+      await untilReported([one], groupId, undefined);
       await untilReported(others, groupId, "running");
       // Each node learns of the last step at a different time.
       for (const node of others) {
@@ -168,8 +168,7 @@ export const SCENARIOS: Scenarios = {
         };
         await untilEqual(seen, { code: "", voters: [2, 3, 4] });
       }
-      assert.equal(holds(one, groupId, FIRST), true);
-      // A node that has left rejoins with its existing data.
+      assert.equal(holds(one, groupId, FIRST), false);
       await clients.groups.change(groupId, { members: [1, 2, 3] });
       await untilReported(others.slice(2), groupId, "left");
       await clients.tree(groupId).put("b", FIRST);

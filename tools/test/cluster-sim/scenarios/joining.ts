@@ -4,9 +4,59 @@ import { RaftClient } from "@dt/raft";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
+import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
+import { loseMachines } from "../../../src/cluster-sim/operator/recovery.ts";
+import { Disk } from "../../../src/cluster-sim/runtime/disk.ts";
+import { CUT } from "../../../src/cluster-sim/runtime/network.ts";
+import type { World } from "../../../src/cluster-sim/runtime/world.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 
+/** Recovers five pods on the last two, and then starts the initial members again. */
+async function loseInitialMembers(world: World, emptied: number, hasSeed: boolean) {
+  const cluster = await startCluster(world, { hasPods: true, nodes: 5, isSecured: true });
+  await cluster.complete("kv put key kept");
+  const lost = cluster.machines.slice(0, 3);
+  const { repower } = await loseMachines(cluster, lost, 0);
+  const [confirm] = /--confirm ".*?"/u.exec((await cluster.dt("cluster recover")).stderr) ?? [];
+  await cluster.complete(`cluster recover ${confirm}`);
+  lost.slice(0, emptied).forEach((pod) => (pod.disk = new Disk(world)));
+  if (!hasSeed) {
+    world.network.balancers.clear();
+  }
+  cluster.machines.push(...lost);
+  repower();
+  await settle(cluster);
+  assert.ok(lost.every(({ nodeId }) => nodeId > 5));
+  assert.match((await cluster.complete("kv get key")).stdout, /kept/u);
+}
+
 export const SCENARIOS: Scenarios = {
+  async "abandoned initial members join through their last known peers"(world) {
+    await loseInitialMembers(world, 0, false);
+  },
+
+  async "one former member keeps the empty initial members from creating a cluster"(world) {
+    await loseInitialMembers(world, 2, false);
+  },
+
+  async "initial members with empty volumes find their cluster through the seed"(world) {
+    await loseInitialMembers(world, 3, true);
+  },
+
+  async "a later pod joins after it has seen all initial members without data"(world) {
+    const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true });
+    const pods = Array.from({ length: 4 }, () => cluster.addMachine());
+    cluster.initialMembers = pods.slice(0, 3);
+    world.after(
+      5000,
+      world.network.impair((from, to) => from !== pods[3] && to !== pods[3], CUT),
+    );
+    pods.forEach((pod) => cluster.start(pod));
+    await settle(cluster);
+    assert.deepEqual(groupsOn(pods)[0].voters, [1, 2, 3, 4]);
+  },
+
   async "a pod that still waits for its replicas does not undo its demotion"(world) {
     const cluster = await startCluster(world, { hasPods: true });
     await cluster.program(async () => {
