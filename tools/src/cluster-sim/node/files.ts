@@ -181,6 +181,7 @@ async function* chunksOf(path: string): AsyncGenerator<Buffer | string> {
 function handleOf(fd: number): object {
   return {
     close: delayed(() => closeSync(fd)),
+    [Symbol.asyncDispose]: delayed(() => closeSync(fd)),
     stat: delayed(() => fstatSync(fd)),
     sync: () => sync(fd),
     truncate: (size: number) => truncate(fd, size),
