@@ -84,6 +84,7 @@ export async function startServer(
         security,
         logger,
         ports: portsOf(config),
+        advertised: { etcd: config.etcd?.advertise, kafka: config.kafka?.advertise },
         onFailed: onGroupFailed,
         recovery: restart && { queue: offlineQueue, restart },
         async beforeOpen(starting) {
@@ -111,6 +112,7 @@ export async function startServer(
       client: (caller) => (caller === undefined ? client : client.onBehalfOf(caller)).raft,
       ...services,
       locate,
+      advertisedBy: node.advertisedBy,
       access,
       logger,
     });

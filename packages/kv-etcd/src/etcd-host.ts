@@ -109,8 +109,10 @@ export interface EtcdHost {
   diskBytes(): Promise<number>;
   /** Returns the group's latest term known to this node, or 0. */
   term(): number;
+  /** Updates `term` before a response that involves no call to the store. Returns null if it is current. Never rejects. */
+  refreshTerm?(): Promise<unknown> | null;
   /** Transfers leadership of the store's group to a member. */
   moveLeader(nodeId: number): Promise<void>;
-  /** Lists the members. Never rejects. */
+  /** Lists the members, including those that are down. Never rejects. */
   members(): Promise<readonly EtcdMember[]>;
 }

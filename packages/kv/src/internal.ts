@@ -33,6 +33,7 @@ export {
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
 export { changedValuesIn, updatedMsOf, valueAt } from "./store/query/values-in.ts";
 export { Slice, sortInSlices } from "./store/work.ts";
+export { headerOf } from "./command/header.ts";
 export { encodeTxns } from "./command/txn/txn-request.ts";
 export { observeWrites, type ObservedWrite, type OnOutcome } from "./server/observed-writes.ts";
 export { MAX_TXN_OPERATIONS } from "./command/txn/txn-numbers.ts";

@@ -81,6 +81,13 @@ export interface KafkaHost {
   readonly nodeId: number;
   /** Lists the brokers that are currently available to clients. Never rejects. */
   brokers(): Promise<readonly Broker[]>;
+  /**
+   * Set while this node is cut off, as of the last call of `brokers`. Clients are sent to this broker for every group without
+   * a known leader. An error would not move them, because they ask a connected broker again.
+   */
+  readonly standInId?: number | undefined;
+  /** Whether a node was a member at the last call of `brokers`, even if it is down. Default: only the brokers are. */
+  hasNode?(nodeId: number): boolean;
   /** Returns the last known leader of a group, or 0 if it is unknown. */
   leaderOf(groupId: number): number;
   /** Asks other nodes for the leaders that `leaderOf` does not know. Never rejects. */

@@ -6,7 +6,7 @@ import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { LocalStores } from "../stores/local-stores.ts";
 import type { ClientAccess } from "./client-access.ts";
-import type { PeerEndpoints } from "./peer-endpoints.ts";
+import type { Addresses, PeerEndpoints } from "./peer-endpoints.ts";
 
 /** Dependencies shared by a node's endpoints. */
 export interface EndpointNode {
@@ -15,6 +15,7 @@ export interface EndpointNode {
   /** Calls the cluster under this node's identity. The audit trail attributes the changes to `caller`. */
   readonly client: (caller?: Caller) => RaftClient;
   readonly locate: (groupId: number) => readonly Member[];
+  readonly advertisedBy: (member: Member) => Addresses | null;
   readonly topics: LocalTopics;
   readonly partitions: PartitionHost;
   readonly stores: LocalStores;

@@ -43,7 +43,7 @@ export class Endpoints {
       const group = raft.group(CONFIG_GROUP_ID);
       return group?.configuration.members ?? [];
     };
-    const peers = new PeerEndpoints(raft.nodeId, own, client, members);
+    const peers = new PeerEndpoints(raft.nodeId, own, client, members, parts.advertisedBy);
     const node = { ...parts, peers };
     if (kafka !== null) {
       const { NodeKafka } = await import("./node-kafka.ts");

@@ -13,26 +13,29 @@ export class EtcdGroup {
   readonly #client: () => RaftClient;
   readonly #stores: LocalStores;
   readonly #found = new SharedReading(() => this.#findOrCreate());
-  /** 0 until it is known. */
-  groupId = 0;
+  #groupId = 0;
 
   constructor(client: () => RaftClient, stores: LocalStores) {
     this.#stores = stores;
     this.#client = client;
   }
 
+  /** 0 until it is known. The entry never changes, so a node can find the store without a quorum. */
+  get groupId(): number {
+    const local = this.#groupId === 0 ? this.#stores.etcdValue(ETCD_STORE_KEY) : null;
+    if (local !== null) {
+      this.#groupId = etcdGroupOf(local);
+    }
+    return this.#groupId;
+  }
+
   /** Rejects while the cluster is unavailable. */
   async find(): Promise<number> {
-    this.groupId = await this.#found.get();
-    return this.groupId;
+    this.#groupId = this.groupId || (await this.#found.get());
+    return this.#groupId;
   }
 
   async #findOrCreate(): Promise<number> {
-    // The entry never changes, so a node can find the store without a quorum.
-    const local = this.#stores.etcdValue(ETCD_STORE_KEY);
-    if (local !== null) {
-      return etcdGroupOf(local);
-    }
     const raft = this.#client();
     const directory = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
     const node = await directory.get(ETCD_STORE_KEY);

@@ -72,18 +72,12 @@ export class NodeEtcd implements EtcdHost {
 
   async store(): Promise<KvClient> {
     const groupId = this.#group.groupId || (await this.#group.find());
-    if (this.term() === 0) {
-      // Every response includes the term.
-      await this.#status.read(groupId);
-    }
     // When its credentials change, the node replaces its client and closes the old one.
     const raft = this.#node.client();
     if (this.#store === null || raft !== this.#raft) {
       this.#raft = raft;
-      this.#store = new KvClient(preferLocalReplica(raft, this.#node.raft), {
-        groupId,
-        flat: true,
-      });
+      const channel = this.#status.observe(preferLocalReplica(raft, this.#node.raft));
+      this.#store = new KvClient(channel, { groupId, flat: true });
     }
     return this.#store;
   }
@@ -111,6 +105,11 @@ export class NodeEtcd implements EtcdHost {
     return this.#status.termOf(this.#group.groupId);
   }
 
+  refreshTerm(): Promise<unknown> | null {
+    const { groupId } = this.#group;
+    return groupId === 0 ? null : this.#status.refresh(groupId);
+  }
+
   async moveLeader(nodeId: number): Promise<void> {
     const groupId = await this.#group.find();
     await new RaftAdmin(this.#node.client(), groupId).transferLeadership(nodeId);
@@ -118,10 +117,10 @@ export class NodeEtcd implements EtcdHost {
 
   async members(): Promise<readonly EtcdMember[]> {
     const nodes = await this.#node.peers.all();
-    return nodes.map(({ member, endpoints }) => ({
+    return nodes.map(({ member, addresses: { etcd } }) => ({
       nodeId: member.nodeId,
       peerUrls: [this.#urlOf(member)],
-      clientUrls: endpoints?.etcd === undefined ? [] : [this.#urlOf(endpoints.etcd)],
+      clientUrls: etcd === undefined ? [] : [this.#urlOf(etcd)],
     }));
   }
 

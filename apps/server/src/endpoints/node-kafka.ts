@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import type { SecureContextOptions } from "node:tls";
 import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
 import { type Caller, retryUntil, within } from "@dt/cluster/internal";
@@ -39,6 +40,7 @@ export class NodeKafka implements KafkaHost {
   readonly dataDir: string;
   readonly defaultPartitions: number | undefined;
   readonly autoCreateTopics: boolean | undefined;
+  standInId: number | undefined;
   readonly #node: EndpointNode;
   readonly #port: KafkaPort;
   readonly #tracker: InSyncTracker;
@@ -46,6 +48,7 @@ export class NodeKafka implements KafkaHost {
   #sampling: NodeJS.Timeout | undefined;
   /** The nodes' last responses, and the in-sync replicas that they reported, by group. */
   #peers: readonly PeerEndpoint[] = [];
+  #brokers: readonly Broker[] = [];
   #inSync: ReadonlyMap<number, readonly number[]> = new Map();
   readonly #awaited = new Set<string>();
   #creating: Promise<void> | null = null;
@@ -91,6 +94,10 @@ export class NodeKafka implements KafkaHost {
     return this.#node.raft.group(CONFIG_GROUP_ID)?.configuration.members.length ?? 1;
   }
 
+  hasNode(id: number): boolean {
+    return this.#peers.some(({ member }) => member.nodeId === id);
+  }
+
   get hasLeaderEpochs(): boolean {
     this.#hasLeaderEpochs ||=
       (this.#node.raft.group(CONFIG_GROUP_ID)?.status().level ?? 0) >= NEW_HISTORY_LEVEL;
@@ -108,13 +115,29 @@ export class NodeKafka implements KafkaHost {
       const reports = nodes.flatMap(({ endpoints }) => endpoints?.broker?.inSync ?? []);
       this.#peers = nodes;
       this.#inSync = new Map(reports.map(({ groupId, nodeIds }) => [groupId, nodeIds]));
+      this.#chooseBrokers();
     }
-    const brokers = nodes.flatMap(({ member: { nodeId }, endpoints }) =>
-      endpoints?.kafka === undefined
+    return this.#brokers;
+  }
+
+  /** As in Kafka, clients do not see brokers that are down. But without a quorum, this node may be the one that is cut off. */
+  #chooseBrokers(): void {
+    const voters = this.#node.locate(CONFIG_GROUP_ID);
+    const isCutOff =
+      2 * voters.filter(({ nodeId }) => this.#isDown(nodeId)).length >= voters.length;
+    const brokers = this.#peers.flatMap(({ member: { nodeId }, endpoints, addresses: { kafka } }) =>
+      kafka === undefined || (endpoints === null && !isCutOff)
         ? []
-        : [{ nodeId, ...endpoints.kafka, rack: endpoints.broker?.zone }],
+        : [{ nodeId, ...kafka, rack: endpoints?.broker?.zone }],
     );
-    return oneForEachAddress(brokers, this.nodeId);
+    this.#brokers = oneForEachAddress(brokers, this.nodeId);
+    const silent = this.#brokers.filter(({ nodeId }) => this.#isDown(nodeId));
+    // Some of them may really be down, so the choice varies.
+    this.standInId = silent.length === 0 ? undefined : silent[randomInt(silent.length)]?.nodeId;
+  }
+
+  #isDown(nodeId: number): boolean {
+    return this.#peers.some(({ member, isDown }) => isDown === true && member.nodeId === nodeId);
   }
 
   leaderOf(groupId: number): number {
@@ -131,9 +154,7 @@ export class NodeKafka implements KafkaHost {
   /** Without a report from the leader, every replica that responds counts as in sync. */
   replicasOf(groupId: number): PartitionReplicas {
     const all = this.#node.locate(groupId).map(({ nodeId }) => nodeId);
-    const offline = all.filter((id) =>
-      this.#peers.some(({ member, isDown }) => isDown === true && member.nodeId === id),
-    );
+    const offline = all.filter((id) => this.#isDown(id));
     const reported = this.#inSync.get(groupId) ?? all;
     return {
       all,

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { ENDPOINT_COMMANDS } from "@dt/cluster/internal";
 import type { Member, RaftClient } from "@dt/raft";
@@ -6,13 +7,17 @@ import { EndpointsDefinition, type NodeEndpoints } from "../gen/endpoints.ts";
 
 /** How long the peers' responses are cached. */
 const FRESH_MS = 2000;
-/** A node that does not respond in this time is not advertised to clients. */
+/** A node that does not respond in this time counts as down. */
 const RESPONSE_MS = 500;
+
+export type Addresses = Partial<Pick<NodeEndpoints, "kafka" | "etcd">>;
 
 /** A node and its Kafka and etcd endpoints, which are null if it does not report them. */
 export interface PeerEndpoint {
   readonly member: Member;
   readonly endpoints: NodeEndpoints | null;
+  /** Also known while the node is down. */
+  readonly addresses: Addresses;
   /** True if the node did not respond. A node without endpoints responds with an error. */
   readonly isDown?: boolean;
 }
@@ -27,12 +32,15 @@ export function addEndpointService(table: CommandTable, own: () => NodeEndpoints
   );
 }
 
-/** Lists the cluster's nodes, with the endpoints of those that currently respond. */
+/** Lists the cluster's nodes, with their endpoints. */
 export class PeerEndpoints {
   readonly #nodeId: number;
   readonly #own: () => NodeEndpoints;
   readonly #client: () => RaftClient;
   readonly #members: () => readonly Member[];
+  readonly #stored: (member: Member) => Addresses | null;
+  /** The last result. It covers the nodes that have not stored their addresses, as during an upgrade. */
+  #last: readonly PeerEndpoint[] = [];
   #known: Promise<readonly PeerEndpoint[]> | null = null;
   /** The query in flight. */
   #asking: Promise<readonly PeerEndpoint[]> | null = null;
@@ -46,7 +54,9 @@ export class PeerEndpoints {
     own: () => NodeEndpoints,
     client: () => RaftClient,
     members: () => readonly Member[],
+    stored: (member: Member) => Addresses | null = () => null,
   ) {
+    this.#stored = stored;
     this.#nodeId = nodeId;
     this.#own = own;
     this.#client = client;
@@ -90,12 +100,14 @@ export class PeerEndpoints {
       ),
     );
     this.#asking = null;
+    this.#last = found;
     return found;
   }
 
   async #ask(member: Member): Promise<PeerEndpoint> {
     if (member.nodeId === this.#nodeId) {
-      return { member, endpoints: this.#own() };
+      const endpoints = this.#own();
+      return { member, endpoints, addresses: endpoints };
     }
     const { host, port } = member;
     const node = createClient(EndpointsDefinition, this.#client().channelTo({ host, port }), {
@@ -105,10 +117,13 @@ export class PeerEndpoints {
       timeoutMs: RESPONSE_MS,
     });
     try {
-      return { member, endpoints: await node.find({}) };
+      const endpoints = await node.find({});
+      return { member, endpoints, addresses: endpoints };
     } catch (error) {
       const isUp = error instanceof RpcError && error.status === Status.notSupported;
-      return { member, endpoints: null, isDown: !isUp };
+      const last = this.#last.find((each) => isDeepStrictEqual(each.member, member));
+      const addresses = isUp ? {} : (this.#stored(member) ?? last?.addresses ?? {});
+      return { member, endpoints: null, addresses, isDown: !isUp };
     }
   }
 }

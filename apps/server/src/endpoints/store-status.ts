@@ -1,3 +1,6 @@
+import { within } from "@dt/cluster/internal";
+import type { KvChannel } from "@dt/kv";
+import { headerOf } from "@dt/kv/internal";
 import type { EtcdStatus } from "@dt/kv-etcd";
 import { RaftAdmin, type RaftClient, type RaftServer } from "@dt/raft";
 
@@ -5,6 +8,8 @@ import { RaftAdmin, type RaftClient, type RaftServer } from "@dt/raft";
 const FRESH_MS = 1000;
 /** A leader that does not respond in this time counts as absent. */
 const RESPONSE_MS = 2000;
+/** How long a response waits for the current term. */
+const TERM_MS = 1000;
 
 const NO_LEADER: EtcdStatus = { leaderId: 0, term: 0, index: 0 };
 
@@ -15,6 +20,9 @@ export class StoreStatus {
   #asked: Promise<EtcdStatus> | null = null;
   #askedMs = 0;
   #lastKnown: EtcdStatus = NO_LEADER;
+  /** The highest term seen. Patroni rejects a node whose term is lower than another's. */
+  #term = 0;
+  #next: Promise<unknown> | null = null;
 
   constructor(raft: RaftServer, client: () => RaftClient) {
     this.#raft = raft;
@@ -28,7 +36,36 @@ export class StoreStatus {
 
   /** Returns the last known term, or 0. */
   termOf(groupId: number): number {
-    return (this.#raft.group(groupId) ?? this.#lastKnown).term;
+    this.#term = Math.max(this.#term, this.#lastKnown.term, this.#raft.group(groupId)?.term ?? 0);
+    return this.#term;
+  }
+
+  /** Learns the term from each response on a channel. */
+  observe(channel: KvChannel): KvChannel {
+    return {
+      ...channel,
+      call: (command, groupId, encode, argument, decode, options) =>
+        channel.call(command, groupId, encode, argument, decode, {
+          ...options,
+          onAnswer: (responder) => {
+            this.#term = Math.max(this.#term, headerOf(responder).term ?? 0);
+            options?.onAnswer?.(responder);
+          },
+        }),
+    };
+  }
+
+  /** Without a replica, asks the leader after this call. Concurrent callers share one request. */
+  refresh(groupId: number): Promise<unknown> | null {
+    if (this.#raft.group(groupId) !== null) {
+      return null;
+    }
+    const ask = async (): Promise<unknown> => {
+      await this.#asked;
+      this.#next = this.#asked = null;
+      return this.#ask(groupId);
+    };
+    return (this.#next ??= within(ask(), TERM_MS, null));
   }
 
   #own(groupId: number): EtcdStatus | null {

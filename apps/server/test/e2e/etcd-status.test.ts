@@ -1,6 +1,8 @@
+import { once } from "node:events";
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { until } from "@dt/test-kit";
+import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test } from "vitest";
 import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
@@ -13,7 +15,7 @@ interface Status {
   readonly errors?: readonly string[];
 }
 
-test("a node without a replica of the store reports its leader, and reports when it is partitioned", async () => {
+test("a node without a replica of the store reports its leader, its term and the members, also when it is partitioned", async () => {
   const { cluster, addresses } = await startWithEndpoint("etcd", 4);
   const ask = async (at: number, path: string, init: RequestInit = {}): Promise<Response> =>
     fetch(`http://${addresses[at]}${path}`, init);
@@ -38,6 +40,34 @@ test("a node without a replica of the store reports its leader, and reports when
   expect(known.errors).toBeUndefined();
   expect(await (await ask(without, "/health")).json()).toEqual({ health: "true" });
 
+  const client = new Etcd3({ hosts: `http://${addresses[without]}` });
+  onTestFinished(() => client.close());
+  const nextEvent = async (): Promise<() => Promise<{ header: { raft_term: string } }>> => {
+    const watcher = await client.watch().key("b").create();
+    return async () => {
+      const [[response]] = await Promise.all([
+        once(watcher, "data"),
+        new KvClient(raft, { groupId: group, flat: true }).put("b", "1"),
+      ]);
+      await watcher.cancel();
+      return response;
+    };
+  };
+  const admin = new RaftAdmin(raft, group);
+  const list = () => client.cluster.memberList({});
+  for (const respond of [await nextEvent(), () => client.put("a").value("1").exec(), list]) {
+    const before = await admin.status();
+    const target = [...members].find((id) => id !== before.leaderId) ?? 0;
+    await until("a new leader", () =>
+      admin.transferLeadership(target).then(
+        () => true,
+        () => null,
+      ),
+    );
+    await admin.status();
+    expect(Number((await respond()).header.raft_term)).toBeGreaterThan(before.term);
+  }
+
   let responses = 0;
   const ended = watchWithLeader(addresses[without] ?? "", () => responses++);
   await until("the watch", () => (responses > 0 ? true : null));
@@ -52,4 +82,7 @@ test("a node without a replica of the store reports its leader, and reports when
   expect(cutOff.leader).toBeUndefined();
   expect(cutOff.errors).toEqual(["etcdserver: no leader"]);
   expect(await ended).toBe("etcdserver: no leader");
+  expect((await list()).members.map(({ clientURLs }) => clientURLs)).toEqual(
+    addresses.map((address) => [`http://${address}`]),
+  );
 });

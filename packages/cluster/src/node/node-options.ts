@@ -20,6 +20,7 @@ import type { AuditedCommands } from "../audit/audited-commands.ts";
 import type { ReplicaCheck } from "../consistency/replica-check.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { GroupKind, KindSource } from "../groups/group-kinds.ts";
+import type { Advertised } from "../zones/advertised.ts";
 import type { NodeLabels } from "../zones/labels.ts";
 import type { LeaderTasks } from "./leader-tasks.ts";
 import type { NodeClient, NodeCredentials } from "./node-client.ts";
@@ -78,6 +79,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly auditRetentionMs?: number | undefined;
   /** The names of the other client ports of this process. `dt cluster status` reports a port that few nodes serve. Default: none. */
   readonly ports?: readonly string[] | undefined;
+  /** The addresses of those ports, which the cluster metadata stores. @internal */
+  readonly advertised?: Advertised | undefined;
   /** Default: no TLS and no authentication, so every client may do everything. */
   readonly security?: ClusterSecurity | undefined;
   /** By default, `startNode` logs nothing, and `serve` of `dt/service` prints warnings and errors. */
@@ -138,6 +141,8 @@ export interface OpenNode extends StartingNode {
   readonly locate: (groupId: number) => readonly Member[];
   /** Returns the labels of any node, according to this node's copy of the cluster metadata. */
   readonly labelsOf: (nodeId: number) => NodeLabels;
+  /** Returns the stored `advertised` of a member, or null if there is none. @internal */
+  readonly advertisedBy: (member: Member) => Advertised | null;
   /** Like the function `failureDomains`, but assumes that all other nodes are up. Sends no request. */
   readonly failureDomains: () => FailureDomain[];
 }

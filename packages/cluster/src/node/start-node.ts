@@ -180,6 +180,7 @@ function resolve(options: NodeOptions<unknown>) {
     security: options.security ?? NO_SECURITY,
     restart: options.recovery?.restart,
     ports: options.ports ?? [],
+    advertised: options.advertised ?? {},
     auditRetentionMs: options.auditRetentionMs ?? 0,
     compareEveryMs: options.compareEveryMs ?? COMPARE_EVERY_MS,
     scrubBytesPerSecond: options.scrubBytesPerSecond ?? SCRUB_BYTES_PER_SECOND,
@@ -366,6 +367,8 @@ class NodeHost {
       configGroup: group,
       client,
       own: () => ({ ...labels, isDrained: drain.isOn }),
+      advertised: this.#settings.advertised,
+      stateMachine,
       topology: () => source.topology(),
       logger,
     });
@@ -427,6 +430,7 @@ class NodeHost {
       underReplicated,
       locate,
       labelsOf: (id) => labelsOf(id === nodeId ? labels : source.topology().nodes.get(id)),
+      advertisedBy: (member) => announcer.advertisedBy(member),
       failureDomains: () => source.failureDomains(),
     };
   }

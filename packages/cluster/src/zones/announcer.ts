@@ -1,29 +1,41 @@
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodePut, EntryKind } from "@dt/kv";
-import { asServiceError, type Logger, type RaftGroup } from "@dt/raft";
+import { DIRECTORY_KINDS, encodePut, EntryKind, type KvStateMachine } from "@dt/kv";
+import { valueAt } from "@dt/kv/internal";
+import { asServiceError, type Logger, type Member, type RaftGroup } from "@dt/raft";
 import { NO_GROUP, nodeService } from "../admin/node-reports.ts";
 import type { AnnouncedNode } from "../gen/groups.ts";
 import type { NodeClient } from "../node/node-client.ts";
+import {
+  advertisedKey,
+  decodeAdvertised,
+  encodeAdvertised,
+  type Advertised,
+} from "./advertised.ts";
 import { encodeNodeEntry, nodeKey, type NodeEntry, type Topology } from "./labels.ts";
 
 const CHECK_MS = 500;
 const RESPONSE_MS = 2000;
+/** A leader of an earlier version acknowledges addresses without storing them. It gets them this often in a term. */
+const MAX_OFFERS = 3;
 
 interface AnnouncerParts {
   readonly configGroup: RaftGroup;
   readonly client: NodeClient;
   readonly own: () => NodeEntry;
+  readonly advertised: Advertised;
+  readonly stateMachine: KvStateMachine;
   readonly topology: () => Topology;
   readonly logger: Logger;
 }
 
 /**
- * Keeps this node's entry in the cluster metadata current, so that its labels are known while it is down. Only administrators
- * may write the metadata directly, so the node sends its entry to the leader. A node that never had labels sends nothing.
+ * Keeps this node's labels and advertised addresses in the cluster metadata, so that they are known while it is down. Only
+ * administrators may write the metadata directly, so the node sends them to the leader. A node that never had any sends nothing.
  */
 export class Announcer {
   readonly #parts: AnnouncerParts;
   readonly #timer = setInterval(() => void this.announce(), CHECK_MS).unref();
+  #offers = { term: 0, advertised: "", count: 0 };
 
   constructor(parts: AnnouncerParts) {
     this.#parts = parts;
@@ -32,45 +44,76 @@ export class Announcer {
   /** Never rejects. The next check retries after a failure. */
   async announce(): Promise<void> {
     const { configGroup, client, own, logger } = this.#parts;
-    const caller = { ...own(), nodeId: configGroup.nodeId };
+    const { nodeId, term } = configGroup;
     const leader = configGroup.leader();
-    if (leader === null || !this.#needsStoring(caller)) {
+    const member = this.#member(nodeId);
+    if (leader === null || member === undefined) {
+      return;
+    }
+    const advertised = encodeAdvertised(member, this.#parts.advertised);
+    if (this.#offers.term !== term || this.#offers.advertised !== advertised) {
+      this.#offers = { term, advertised, count: 0 };
+    }
+    const offers = this.#offers;
+    const caller = { ...own(), nodeId, ...(offers.count < MAX_OFFERS && { advertised }) };
+    if (this.#changes(caller).length === 0) {
       return;
     }
     try {
       const service = await nodeService(client.raft, leader, RESPONSE_MS);
       await service.report({ firstGroupId: NO_GROUP, caller });
+      offers.count++;
     } catch (error) {
       logger.debug({ error }, "failed to store the node's labels");
     }
   }
 
-  /** Stores a member's entry. Rejects unless this node leads the config group. */
+  /** Stores a member's announcement. Rejects unless this node leads the config group. */
   async store(node: AnnouncedNode): Promise<void> {
-    if (!this.#needsStoring(node)) {
-      return;
-    }
-    const writer = new ByteWriter();
-    encodePut(writer, { key: nodeKey(node.nodeId), value: encodeNodeEntry(node) });
-    await new Promise((succeed, reject) => {
-      this.#parts.configGroup.propose(DIRECTORY_KINDS + EntryKind.put, writer.buf, 0, writer.pos, {
-        succeed,
-        fail: (error) => reject(asServiceError(error)),
+    for (const change of this.#changes(node)) {
+      const writer = new ByteWriter();
+      encodePut(writer, change);
+      const kind = DIRECTORY_KINDS + EntryKind.put;
+      await new Promise((succeed, reject) => {
+        this.#parts.configGroup.propose(kind, writer.buf, 0, writer.pos, {
+          succeed,
+          fail: (error) => reject(asServiceError(error)),
+        });
       });
-    });
+    }
+  }
+
+  advertisedBy(member: Member): Advertised | null {
+    return decodeAdvertised(member, this.#storedAddresses(member.nodeId));
   }
 
   close(): void {
     clearInterval(this.#timer);
   }
 
-  #needsStoring(node: AnnouncedNode): boolean {
+  #member(id: number): Member | undefined {
+    return this.#parts.configGroup.configuration.members.find(({ nodeId }) => nodeId === id);
+  }
+
+  #storedAddresses(nodeId: number): Buffer {
+    const { directory } = this.#parts.stateMachine;
+    return valueAt(directory, advertisedKey(nodeId))?.copyValue() ?? Buffer.alloc(0);
+  }
+
+  #changes(node: AnnouncedNode): { key: string; value: string }[] {
     const { configGroup, topology } = this.#parts;
-    return (
-      encodeNodeEntry(node) !== encodeNodeEntry(topology().nodes.get(node.nodeId)) &&
-      configGroup.configuration.members.some(({ nodeId }) => nodeId === node.nodeId) &&
-      // Feature level 0 has no cluster metadata.
-      configGroup.status().level > 0
+    const { nodeId, advertised } = node;
+    const changes: { key: string; value: string }[] = [];
+    const value = encodeNodeEntry(node);
+    if (value !== encodeNodeEntry(topology().nodes.get(nodeId))) {
+      changes.push({ key: nodeKey(nodeId), value });
+    }
+    if (advertised !== undefined && advertised !== String(this.#storedAddresses(nodeId))) {
+      changes.push({ key: advertisedKey(nodeId), value: advertised });
+    }
+    // Feature level 0 has no cluster metadata.
+    return changes.filter(
+      () => this.#member(nodeId) !== undefined && configGroup.status().level > 0,
     );
   }
 }

@@ -108,6 +108,7 @@ export function denied(reason: string): EtcdError {
 }
 
 export async function authStatus(store: EtcdStore): Promise<Plain> {
+  await store.host.refreshTerm?.();
   return { header: store.header(), enabled: store.host.access.isOn };
 }
 
@@ -130,5 +131,6 @@ export async function authenticate(
   if (token === null) {
     throw rejected("authentication failed, invalid user ID or password");
   }
+  await store.host.refreshTerm?.();
   return { header: store.header(), token };
 }

@@ -11,7 +11,7 @@ export const CLUSTER_VERSION = "3.5.0";
 const ALL_REVISIONS = 1e9;
 
 export async function memberList(store: EtcdStore): Promise<Plain> {
-  const members = await store.host.members();
+  const [members] = await Promise.all([store.host.members(), store.host.refreshTerm?.()]);
   return {
     header: store.header(),
     members: members.map(({ nodeId, peerUrls, clientUrls }) => ({
@@ -37,7 +37,7 @@ export async function status(store: EtcdStore): Promise<Plain> {
     dbSizeInUse: bytes,
     leader: leaderId,
     raftIndex: index,
-    raftTerm: term,
+    raftTerm: Math.max(term, store.host.term()),
     raftAppliedIndex: index,
     errors: hasLeader ? [] : [NO_LEADER],
   };
@@ -53,6 +53,7 @@ export async function moveLeader(
     throw new EtcdError(GrpcStatus.precondition, "etcdserver: bad leader transferee");
   }
   await store.host.moveLeader(Number(targetID));
+  await store.host.refreshTerm?.();
   return { header: store.header() };
 }
 
@@ -69,6 +70,7 @@ export async function alarm(
 
 /** Does nothing, because space is reclaimed automatically. */
 export async function defragment(store: EtcdStore): Promise<Plain> {
+  await store.host.refreshTerm?.();
   return { header: store.header() };
 }
 

@@ -71,7 +71,11 @@ function method(
 }
 
 function forAdmins(name: string, run: Method["run"]): Method {
-  return method(name, run, toAdministrate);
+  const withTerm: Method["run"] = async (store, request, origin) => {
+    await store.host.refreshTerm?.();
+    return run(store, request, origin);
+  };
+  return method(name, withTerm, toAdministrate);
 }
 
 /** Checks permissions and runs the method. Rejects with an EtcdError. */

@@ -134,14 +134,19 @@ export class WatchSession {
   }
 
   #send(response: Plain): void {
-    this.#enqueue(0, () => [response]);
+    const header = response["header"] as Plain;
+    this.#enqueue(0, () => [
+      { ...response, header: { ...header, raft_term: this.#store.host.term() } },
+    ]);
   }
 
   /** Responses are built and written one at a time, so a stream that is not read holds one encoded response. */
   #enqueue(bytes: number, build: () => Iterable<EtcdResponse>): void {
     const before = this.#last;
+    const refreshed = this.#store.host.refreshTerm?.();
     this.#last = (async () => {
       await before;
+      await refreshed;
       await pace(RESPONSE_COST + Math.min(bytes, MAX_BACKLOG_BYTES) / 200);
       try {
         for (const response of this.#isClosed ? [] : build()) {

@@ -1,6 +1,6 @@
 import { decodeOffset, encodeFind, MqCommand, type SeekTarget } from "@dt/mq";
 import { pace, type Reservation } from "@dt/rpc/internal";
-import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
+import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { BUDGET_EXHAUSTED, ProtocolError } from "../protocol/protocol-error.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
 import type { PartitionWriter } from "./partition-writer.ts";
@@ -49,6 +49,12 @@ export interface TopicPart<P> {
 /** Returns the raft group of a partition, or null if it does not exist. */
 export function groupOf(host: KafkaHost, topic: string, index: number): number | null {
   return host.topics.find(topic)?.groupIds[index] ?? null;
+}
+
+/** Returns the broker for a group's clients. Every node forwards requests, so any can stand in for the leader. */
+export function brokerIdOf(host: KafkaHost, brokers: readonly Broker[], groupId: number): number {
+  const wanted = host.leaderOf(groupId) || host.standInId;
+  return brokers.find(({ nodeId }) => nodeId === wanted)?.nodeId ?? host.nodeId;
 }
 
 /** Whether a partition has no leader and too few replicas to elect one. */

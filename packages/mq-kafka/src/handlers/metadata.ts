@@ -2,6 +2,7 @@ import { pace } from "@dt/rpc/internal";
 import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import {
+  brokerIdOf,
   eachPartition,
   forEachPaced,
   isOffline,
@@ -40,18 +41,18 @@ export async function describeCluster(
 ): Promise<object> {
   const { endpointType = BROKER_ENDPOINT } = request;
   return endpointType === BROKER_ENDPOINT
-    ? { ...clusterOf(host, request, peer), endpointType, brokers: await host.brokers() }
+    ? { brokers: await host.brokers(), ...clusterOf(host, request, peer), endpointType }
     : {
         errorCode: ErrorCode.wrongEndpointType,
         errorMessage: "dt has no controller endpoint; use bootstrap.servers",
       };
 }
 
-/** Every node accepts administrative requests, so each names itself as the controller. */
+/** Every node accepts administrative requests, so each names itself as the controller unless it is cut off. */
 function clusterOf(host: KafkaHost, request: ClusterRequest, peer: KafkaPeer): object {
   return {
     clusterId: host.clusterId,
-    controllerId: host.nodeId,
+    controllerId: host.standInId ?? host.nodeId,
     clusterAuthorizedOperations:
       request.includeClusterAuthorizedOperations === true
         ? clusterOperations(host, peer)
@@ -142,7 +143,6 @@ async function namesOf(
   return { names: [...names], unknownIds };
 }
 
-/** Every node forwards requests, so this node stands in during an election, and for a leader without a Kafka port. */
 function partitionOf(
   host: KafkaHost,
   brokers: readonly Broker[],
@@ -150,9 +150,9 @@ function partitionOf(
   index: number,
 ): object {
   const leader = host.leaderOf(groupId);
-  const leaderId = brokers.some(({ nodeId }) => nodeId === leader) ? leader : host.nodeId;
+  const leaderId = brokerIdOf(host, brokers, groupId);
   const { all = [leaderId], inSync = all, offline = [] } = host.replicasOf?.(groupId) ?? {};
-  const isLost = offline.length > 0 && isOffline(host, groupId);
+  const isLost = offline.length > 0 && host.standInId === undefined && isOffline(host, groupId);
   return {
     errorCode: isLost ? ErrorCode.leaderNotAvailable : ErrorCode.none,
     index,

@@ -1,4 +1,5 @@
 // Hot path: per batch. Bench: apps/bench mq.
+import { errorCodeOf } from "@dt/codec/internal";
 import type { KafkaHost } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
@@ -149,7 +150,12 @@ async function store(
   } catch (error) {
     noteOutcome(caller, write, false);
     if (result.errorCode === ErrorCode.none) {
-      const code = codeOf(error);
+      // After REQUEST_TIMED_OUT, a client retries at the same node. As in Kafka, the batch may be stored despite either code.
+      const cause = errorCodeOf(error);
+      const lacksLeader =
+        cause === "DT_RAFT_NO_LEADER" ||
+        (cause !== "DT_RAFT_NOT_READY" && host.leaderOf(groupId) === 0);
+      const code = codeOf(error, lacksLeader ? ErrorCode.notLeader : ErrorCode.requestTimedOut);
       // Clients before version 4 do not know KAFKA_STORAGE_ERROR, and would not retry it.
       const known = code === ErrorCode.storageError && version < 4 ? ErrorCode.notLeader : code;
       Object.assign(result, resultOf(result.index, known, (error as Error).message));

@@ -4,6 +4,7 @@ import { messageOf } from "@dt/codec/internal";
 import type * as KafkaJs from "kafkajs";
 import type { Cluster } from "../cluster/cluster.ts";
 import { CONFIG, COORDINATOR } from "../cluster/groups.ts";
+import type { Machine } from "../cluster/machine.ts";
 import { sample } from "../cluster/nemesis.ts";
 import { createTopic, drawReplicas } from "../operator/groups.ts";
 import { current } from "../runtime/context.ts";
@@ -98,8 +99,8 @@ function produce(
   });
 }
 
-/** Only the runs that use kafkajs load it. */
-export function clientOf(cluster: Cluster): KafkaJs.Kafka {
+/** Only the runs that use kafkajs load it. With `bootstrap`, the client starts at that node only. */
+export function clientOf(cluster: Cluster, bootstrap?: Machine): KafkaJs.Kafka {
   // kafkajs would fill its own threads with lookups of a dead name, which dt cannot prevent.
   current().lookupThreads = Infinity;
   const { Kafka, logLevel } = require("kafkajs") as typeof KafkaJs;
@@ -110,7 +111,9 @@ export function clientOf(cluster: Cluster): KafkaJs.Kafka {
   return new Kafka({
     // The operator removes abandoned nodes from this list.
     brokers: () =>
-      sample(current().random, cluster.machines, Infinity).map(({ name }) => `${name}:${PORT}`),
+      sample(current().random, bootstrap ? [bootstrap] : cluster.machines, Infinity).map(
+        ({ name }) => `${name}:${PORT}`,
+      ),
     ...(username !== undefined && { sasl: { mechanism: "scram-sha-256", username, password } }),
     requestTimeout: 4000,
     retry: { retries: 1, maxRetryTime: 1000 },

@@ -48,7 +48,7 @@ export async function createPartitions(
       return respond(ErrorCode.invalidPartitions, problem);
     }
     const named = assignments?.flatMap(({ brokerIds }) => brokerIds) ?? [];
-    const missing = named.find((nodeId) => !nodeIds.has(nodeId));
+    const missing = named.find((nodeId) => !(host.hasNode?.(nodeId) ?? nodeIds.has(nodeId)));
     if (missing !== undefined) {
       return respond(ErrorCode.invalidAssignment, `node ${missing} does not exist`);
     }

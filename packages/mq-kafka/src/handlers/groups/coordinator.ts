@@ -11,7 +11,7 @@ import type { Decode } from "@dt/rpc";
 import type { Reservation } from "@dt/rpc/internal";
 import type { KafkaHost, KafkaPeer } from "../../kafka-host.ts";
 import { codeOf, ErrorCode, KafkaRejection, orFailure } from "../../protocol/error-code.ts";
-import { mapPaced, type Caller } from "../handler.ts";
+import { brokerIdOf, mapPaced, type Caller } from "../handler.ts";
 import { NO_TRANSACTIONS } from "../producers.ts";
 
 /** The coordinator's limit for group IDs and member IDs. */
@@ -158,8 +158,8 @@ export async function findCoordinator(
     if (coordinator === null) {
       return { ...NO_NODE, ...failure, errorCode: ErrorCode.coordinatorNotAvailable };
     }
-    const leader = host.leaderOf(coordinator);
-    return { ...(brokers.find(({ nodeId }) => nodeId === leader) ?? own) };
+    const leader = brokerIdOf(host, brokers, coordinator);
+    return { ...brokers.find(({ nodeId }) => nodeId === leader) };
   };
   return {
     ...find(key),
