@@ -81,9 +81,10 @@ export class LeaderSearch {
       if (!isNowhere) {
         hadGroupMs = performance.now();
         this.#events.onMembers(route, members);
-      }
-      // A known node that is down must not hide a group that has moved.
-      if (members.length === 0) {
+        if (members.length === 0) {
+          void this.#locateMeanwhile(route);
+        }
+      } else {
         const endpoints = await this.#events.locate(route.groupId);
         if (endpoints.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
           continue;
@@ -103,6 +104,14 @@ export class LeaderSearch {
       await this.#pause(Math.min(pauseSince(startMs), msToDeadline(route)));
     }
     route.isSearching = false;
+  }
+
+  /** A known node that is down must not hide a group that has moved. The search does not wait, because that node may be silent. */
+  async #locateMeanwhile({ groupId }: GroupRoute): Promise<void> {
+    const endpoints = await this.#events.locate(groupId);
+    if (!this.#isClosed) {
+      endpoints.forEach((endpoint) => this.#events.onNode(endpoint));
+    }
   }
 
   /** Fails the calls whose deadline has passed. Returns false if no waiter is left. */
