@@ -41,7 +41,7 @@ export type Step =
   | { readonly kind: "rest"; readonly problem: ServerError | null; readonly entry?: GroupEntry }
   /** The files of a moved replica are deleted. */
   | { readonly kind: "free" }
-  /** The files move to `dropped/`, because the node must join a group that a recovery has started empty. */
+  /** The files move to `dropped/`, because a recovery has started the group empty. */
   | { readonly kind: "set-aside" }
   | { readonly kind: "remove" };
 
@@ -97,7 +97,7 @@ export function nextStep(
   if (
     incarnation < entry.incarnation &&
     entry.firstTerm !== undefined &&
-    entry.members.includes(nodeId)
+    (local.phase === "left" || entry.members.includes(nodeId))
   ) {
     return { kind: "set-aside" };
   }
