@@ -49,6 +49,13 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     seed: 14,
   },
   {
+    id: "lost-coordinator-skips-the-backlog",
+    failure: /^messages: group-from-latest skipped/u,
+    story: /--confirm .*group [2-4]\b.* will start empty/u,
+    focus: ["pods", "messages", "recover"],
+    seed: 2009,
+  },
+  {
     id: "tools-cannot-read-a-database",
     failure:
       /\b50\b.*DT_RAFT_SNAPSHOT_MISSING|^honesty: dt backup save --data succeeded, but .*\b50\b/u,
