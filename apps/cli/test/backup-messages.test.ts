@@ -1,4 +1,6 @@
+import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { formatAddress, type Cluster } from "@dt/server";
 import { expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
@@ -118,4 +120,42 @@ it("restores a compacted topic with its gaps, and compacts it again", async () =
   await put(cluster, "b", "b3");
   await done(cluster, "mq", "topic", "compact", "users");
   expect((await messagesOf(cluster, "users")).join(" ")).toBe("1,a2 4,c1 5,b3");
+});
+
+it("saves a cluster of a later feature level, and reports the same omissions", async () => {
+  await done(old, "mq", "topic", "create", "later");
+  await produce("later", 0, 3);
+  const argv = [
+    "backup",
+    "save",
+    "later.backup",
+    "-o",
+    "json",
+    "--timeout",
+    "60000",
+    "--endpoints",
+    old.endpoints,
+  ];
+  // The command of this build, with one level less than the nodes.
+  const program = `
+    (await import("node:module")).registerHooks({ load(url, context, next) {
+      const loaded = next(url, context);
+      return url.endsWith("/level-payload.js") ? { ...loaded, source: String(loaded.source).replace("KNOWN_LEVEL =", "$& -1 +") } : loaded;
+    } });
+    const { main } = await import(${JSON.stringify(new URL("../src/main.js", import.meta.url))});
+    await main(${JSON.stringify(argv)});
+    await main(["backup", "verify", "later.backup"]);`;
+  const { stdout, stderr } = await promisify(execFile)(
+    process.execPath,
+    ["--input-type=module", "-e", program],
+    { cwd: directory },
+  );
+  // Only the later version can read the file.
+  expect(stderr).toMatch(/DT_CLI_FILE.*level/u);
+  const { leftOutMessages } = JSON.parse(stdout) as { leftOutMessages: object[] };
+  expect(leftOutMessages).toContainEqual({ topic: "later", messages: 3, pendingJobs: [] });
+  const verified = await run(["backup", "verify", "later.backup", "-o", "json"], {
+    cwd: directory,
+  });
+  expect(JSON.parse(verified.stdout)).toMatchObject({ state: "good", leftOutMessages });
 });

@@ -14,3 +14,4 @@ export { firstIntact } from "./log/snapshot-store.ts";
 export { continues, isIntactAt } from "./node/recovery/recover-state.ts";
 export { LOG_START_ID } from "./core/replication/snapshotting.ts";
 export { asGroupRejection } from "./client/call/group-rejection.ts";
+export { LevelFault } from "./node/snapshots/restore-snapshot.ts";

@@ -14,7 +14,12 @@ import { LOG_START_ID } from "@dt/raft/internal";
 import type { FileSnapshotStore, Identity } from "@dt/raft-log-file";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
 import { BACKUP_COMMANDS } from "../commands.ts";
-import { BackupDefinition, type BackupPart, type SaveRequest } from "../gen/backup.ts";
+import {
+  BackupDefinition,
+  type BackupPart,
+  type MessageCounts,
+  type SaveRequest,
+} from "../gen/backup.ts";
 
 /** A read of entries that no retry can bring back fails with one of these. */
 const LOST_CODES = new Set<unknown>(["DT_LOG_CORRUPT", "DT_LOG_COMPACTED", "DT_RAFT_COMPACTED"]);
@@ -50,6 +55,7 @@ interface BackupSource {
     readonly stateMachine: Pick<StateMachine, "firstRetainedIndex"> & {
       /** Stops `firstRetainedIndex` from advancing until the result is called. */
       holdLog?(): () => void;
+      backupCounts?(): MessageCounts;
     };
   };
   /** Must be open. */
@@ -83,7 +89,10 @@ async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerat
       }
       yield KEEPALIVE;
     }
-    yield* backupParts(parts, reader, withLog, first);
+    const leftOut = withLog ? undefined : parts.group.stateMachine.backupCounts?.();
+    for await (const part of backupParts(parts, reader, withLog, first)) {
+      yield part.head && leftOut ? { ...part, head: { ...part.head, leftOut } } : part;
+    }
   } catch (error) {
     throw explained(error);
   } finally {

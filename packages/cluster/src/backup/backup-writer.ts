@@ -1,5 +1,5 @@
 import type { FileHandle } from "node:fs/promises";
-import type { BackupHead } from "../gen/backup.ts";
+import type { BackupHead, MessageCounts } from "../gen/backup.ts";
 import type { GroupWarning, LeftOut, NamedGroup } from "./omissions.ts";
 import { watched, type Progress, type StartProgress } from "./progress.ts";
 import { writeEnd, writeEntries, writeSnapshotFile, type SavedHead } from "./snapshot-file.ts";
@@ -68,6 +68,8 @@ export type HeadNotes = Pick<SavedHead, "hasOthers" | "warning" | "isReplayed">;
 
 /** Appends groups to a file that is open for appending. The config group comes first. */
 export class BackupWriter {
+  /** The omitted messages of each partition, as its node has counted them. */
+  readonly leftOut: Map<number, MessageCounts | undefined> = new Map();
   readonly #handle: FileHandle;
   readonly #startProgress: StartProgress;
   #parts = 0;
@@ -122,6 +124,7 @@ export class BackupWriter {
       progress?.stop();
     }
     this.#parts += count;
+    this.leftOut.set(groupId, head.leftOut);
     return { head, index, bytes };
   }
 
@@ -142,7 +145,15 @@ export function reportGroup(
 }
 
 function toSaved(groupId: number, head: BackupHead): SavedHead {
-  const { clusterId, historyId, nodeId: _node, endIndex: _end, membership, ...rest } = head;
+  const {
+    clusterId,
+    historyId,
+    nodeId: _node,
+    endIndex: _end,
+    leftOut: _counts,
+    membership,
+    ...rest
+  } = head;
   const meta = { ...rest, membership: Buffer.from(membership) };
   return { groupId, meta, origin: { clusterId, historyId } };
 }

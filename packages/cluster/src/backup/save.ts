@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { RaftClient } from "@dt/raft";
+import { LevelFault } from "@dt/raft/internal";
 import { nodeFileSystem } from "@dt/raft-log-file";
 import type { ClientOptions } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
@@ -105,7 +106,7 @@ export async function writeBackup(
     await rename(unfinished, path);
     await nodeFileSystem.syncDirectory(dirname(path));
     const { clusterId: cluster, historyId: history, index, byteLength: bytes, nodeId: node } = head;
-    const leftOutMessages = await findLeftOutMessages(path, groups, options);
+    const leftOutMessages = await findLeftOutMessages(path, groups, writer.leftOut, options);
     return { cluster, history, node, index, bytes, groups, leftOut, warnings, leftOutMessages };
   } catch (error) {
     await rm(unfinished, { force: true });
@@ -124,10 +125,14 @@ async function openNew(path: string, unfinished: string): Promise<FileHandle> {
   return open(unfinished, "ax", 0o600);
 }
 
-/** Counts the omitted messages in the saved snapshots, so that the numbers match those that a restore reports. */
+/**
+ * Counts the omitted messages in the saved snapshots, so that the numbers match those that a restore reports.
+ * For a snapshot of a later version, it uses the numbers that the node has reported.
+ */
 async function findLeftOutMessages(
   path: string,
   groups: readonly SavedGroupSummary[],
+  reported: BackupWriter["leftOut"],
   options: BackupOptions,
 ): Promise<LeftOutMessages[]> {
   const topics = new Map(
@@ -140,6 +145,12 @@ async function findLeftOutMessages(
     if (topic !== null) {
       await scanSnapshot(newest.content(), async (chunks) => {
         partitions.push({ topic, ...(await requireQueue(options).countMessages(chunks)) });
+      }).catch((error: unknown) => {
+        const counts = reported.get(newest.head.groupId);
+        if (!(error instanceof LevelFault) || counts === undefined) {
+          throw error;
+        }
+        partitions.push({ topic, ...counts });
       });
     }
   }

@@ -27,10 +27,7 @@ export const offlineQueue: OfflineQueue = {
   async countMessages(chunks) {
     const state = new PartitionState();
     await state.restoreSnapshot(chunks);
-    const pendingJobs = state
-      .queueSummaries()
-      .map(({ queue, left, open }) => ({ queue, jobs: left + open }));
-    return { messages: state.messageCount, pendingJobs };
+    return state.backupCounts();
   },
 
   async *withoutMessages(chunks, index) {

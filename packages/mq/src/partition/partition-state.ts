@@ -151,6 +151,15 @@ export class PartitionState implements StateMachine<number> {
     };
   }
 
+  /** What a backup without the log omits. @internal */
+  backupCounts(): { messages: number; pendingJobs: { queue: string; jobs: number }[] } {
+    const pendingJobs = this.queueSummaries().map(({ queue, left, open }) => ({
+      queue,
+      jobs: left + open,
+    }));
+    return { messages: this.messageCount, pendingJobs };
+  }
+
   /** Keeps this replica's log for a backup until the result is called. A compaction pass would drop all of it. @internal */
   holdLog(): () => void {
     const index = this.retainedIndex;
