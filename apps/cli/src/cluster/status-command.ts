@@ -79,6 +79,7 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   const scrubs = all.flatMap(({ nodeId, health }) =>
     health?.scrubAgeMs === undefined ? [] : { nodeId, ageMs: health.scrubAgeMs },
   );
+  const featureLevel = layout === null ? null : featureLevelOf(layout);
   const { stdout, stderr } = context.terminal;
   const isJson = options.output === "json";
   const text = isJson
@@ -90,6 +91,7 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
         ...(warnings.length > 0 && { warnings }),
         ...(failedRollouts.length > 0 && { failedRollouts }),
         ...(scrubs.length > 0 && { scrubs }),
+        ...(featureLevel !== null && { featureLevel }),
         underReplicated,
         weakParts,
       })
@@ -115,6 +117,15 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
     await print(stdout, formatWeakParts(weakParts, layout.nodes.size));
   }
   // Scripts expect nothing after the table of a healthy cluster.
+  if (!isJson && featureLevel !== null) {
+    const holders = featureLevel.heldBackBy.map(
+      ({ nodeId, reason }) => `node ${nodeId} (${reason})`,
+    );
+    if (holders.length > 0 || stdout.isTTY === true) {
+      const rest = holders.length > 0 ? `, held back by ${holders.join(", ")}` : "";
+      await print(stdout, `feature level ${featureLevel.level}${rest}\n`);
+    }
+  }
   if (!isJson && scrubs.length > 0 && (stdout.isTTY === true || problems.length > 0)) {
     const ages = scrubs.map(({ nodeId, ageMs }) => `${span(ageMs)} ago on node ${nodeId}`);
     await print(stdout, `last full scrub: ${ages.join(", ")}\n`);
@@ -128,6 +139,25 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
     context.advice ??= adviceOnAddresses(view);
     context.exitCode = CliExit.unavailable;
   }
+}
+
+interface FeatureLevel {
+  readonly level: number;
+  /** Empty unless the version of some node supports a higher level. */
+  readonly heldBackBy: readonly { readonly nodeId: number; readonly reason: string }[];
+}
+
+function featureLevelOf({ level, nodes, reports }: Layout): FeatureLevel {
+  const canRise = reports.some(({ health }) => (health?.knownLevel ?? 0) > level);
+  const heldBackBy = (canRise ? [...nodes.keys()] : []).flatMap((nodeId) => {
+    const report = reports.find((each) => each.nodeId === nodeId);
+    const { knownLevel = 0, maxLevel = 0 } = report?.health ?? {};
+    if (knownLevel <= level) {
+      return { nodeId, reason: report === undefined ? "no response" : "older version" };
+    }
+    return maxLevel <= level ? { nodeId, reason: "raft.maxLevel" } : [];
+  });
+  return { level, heldBackBy };
 }
 
 /** Names the groups whose replicas on these nodes have all been without a leader for longer than an election takes. */
@@ -161,6 +191,8 @@ async function readReports(
 }
 
 interface Layout extends ClusterLayout {
+  /** The feature level of the config group. */
+  readonly level: number;
   /** Includes the members that are not among the endpoints. */
   readonly reports: readonly NodeReport[];
   /** The members that the table already shows as unreachable. */
@@ -196,6 +228,7 @@ async function readLayout(
       all.find(({ nodeId }) => nodeId === id)?.ports?.names ?? null;
     const silent = new Set(nodes.flatMap((node) => (node.isReachable ? [] : node.address)));
     return {
+      level: config?.level ?? 0,
       reports: all,
       down: members.flatMap((member) => (silent.has(formatAddress(member)) ? member.nodeId : [])),
       nodes: new Map(members.map(({ nodeId }) => [nodeId, portsOf(nodeId)])),

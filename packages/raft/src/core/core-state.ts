@@ -73,6 +73,8 @@ export interface CoreConfig {
    * `initialLevel`. If unset, a new group starts at level 0.
    */
   readonly assumedLevel?: number | undefined;
+  /** Returns the level above which this node, as leader, does not raise the group. @internal */
+  readonly clusterLevel?: (() => number) | undefined;
 }
 
 /** Scratch space for quorum calculations. It keeps no state between them, so all cores share it. */

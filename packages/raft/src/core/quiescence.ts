@@ -3,6 +3,7 @@ import { freshSinceMs, noteCovered, noteFreshness } from "./read/freshness.ts";
 import { renewLease } from "./read/lease.ts";
 import type { NodeId } from "./message.ts";
 import { Role } from "./output.ts";
+import { acceptedLevel } from "./replication/leader.ts";
 import { type Peer, ProgressState } from "./replication/progress.ts";
 import { reachedByQuorum } from "./membership/quorum.ts";
 import { isReadable } from "./read/readable.ts";
@@ -11,7 +12,7 @@ import type { NodeLiveness } from "./input.ts";
 
 /**
  * Leader: whether the group is idle. The whole log is committed, and every member has it or has
- * been silent for a long time.
+ * been silent for a long time. No rise of the feature level is due.
  */
 export function isQuiet(s: CoreState): boolean {
   return (
@@ -21,7 +22,8 @@ export function isQuiet(s: CoreState): boolean {
     s.reads.count === 0 &&
     isDone(s) &&
     s.peers.every((peer) => hasAll(s, peer) || isAbsent(s, peer)) &&
-    hasCaughtUpQuorum(s)
+    hasCaughtUpQuorum(s) &&
+    acceptedLevel(s) <= s.levels.level
   );
 }
 

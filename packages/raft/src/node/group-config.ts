@@ -59,6 +59,8 @@ export interface BaseGroupConfig<R> extends GroupHooks {
   readonly firstTerm?: number | undefined;
   /** See `ServedGroup.assumedLevel`. */
   readonly assumedLevel?: number | undefined;
+  /** See `CoreConfig.clusterLevel`. @internal */
+  readonly clusterLevel?: (() => number) | undefined;
   readonly options: ResolvedGroupOptions;
   /** Seeds the election timeouts. Must differ between nodes. */
   readonly seed: number;

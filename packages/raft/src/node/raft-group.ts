@@ -123,6 +123,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
         clusterClock: deps.clusterClock,
         firstLeader: config.firstLeader ?? 0,
         assumedLevel: config.assumedLevel,
+        clusterLevel: config.clusterLevel,
       },
       deps.clock.nowMs(),
     );
@@ -445,6 +446,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   /** The feature level of this node's log, including the entries that it has not applied. @internal */
   get logLevel(): number {
     return this.#parts.core.level;
+  }
+
+  /** Ends quiescence. @internal */
+  wake(): void {
+    this.#ticks.quiescence.wake();
   }
 
   /** The term of the last entry in this node's log. @internal */

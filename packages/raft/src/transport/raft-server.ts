@@ -317,7 +317,7 @@ export class RaftServer {
         seed: randomInt(1, 2 ** 31),
         onFailed: served.onFailed,
         onLeading: served.onLeading,
-        onApplied: served.onApplied,
+        ...this.#levelHooks(served),
         onOpened: (group) => this.#serve(served, group),
         onClosed,
       },
@@ -341,6 +341,31 @@ export class RaftServer {
         onRepair: async () => void (await this.listen()),
       },
     );
+  }
+
+  /** Makes the other groups follow the feature level of the cluster's group, so that a node can be downgraded until the last one is upgraded. */
+  #levelHooks<R>({
+    groupId,
+    onApplied,
+  }: ServedGroup<R>): Pick<ServedGroup<R>, "onApplied"> & { clusterLevel?: () => number } {
+    const { cluster } = this.#config;
+    if (cluster === undefined) {
+      return { onApplied };
+    }
+    const clusterLevel = (): number => this.group(cluster.groupId)?.logLevel ?? 0;
+    if (groupId !== cluster.groupId) {
+      return { onApplied, clusterLevel };
+    }
+    let level = 0;
+    return {
+      onApplied: (index) => {
+        if (level !== clusterLevel()) {
+          level = clusterLevel();
+          this.groups().forEach((group) => group.wake());
+        }
+        return onApplied?.(index);
+      },
+    };
   }
 
   /** Without a persistent store, each process counts as a new store. */

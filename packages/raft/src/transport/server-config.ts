@@ -103,7 +103,8 @@ export interface RaftServerConfig {
    */
   readonly isMember?: IsMember | undefined;
   /**
-   * The group that has every node as a member. A recovery of it abandons whole nodes. `onAbandoned` is called with
+   * The group that has every node as a member. No other group rises above its feature level.
+   * A recovery of it abandons whole nodes. `onAbandoned` is called with
    * DT_RAFT_ABANDONED, possibly more than once, and must close the server.
    * @internal
    */

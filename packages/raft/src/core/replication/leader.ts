@@ -216,16 +216,23 @@ function hasHeardQuorum(s: CoreState): boolean {
   return false;
 }
 
+/** Leader, once per heartbeat interval. */
+function raiseLevel(s: CoreState): void {
+  const level = acceptedLevel(s);
+  if (level > s.levels.level && isReadable(s) && s.transferTo === 0) {
+    appendLevel(s, level);
+  }
+}
+
 /**
- * Leader, once per heartbeat interval: raises the feature level to the highest one that all members
+ * Leader: the highest feature level that the cluster and all members
  * accept, including observers and joining members. Each must have reported it recently in this term,
  * because a node that is down may return with an older version. In a group with a witness, a silent
  * replica counts as `WITNESS_LEVEL`, so that the first lost replica can always be replaced.
  */
-function raiseLevel(s: CoreState): void {
-  const { maxLevel = 0 } = s.options;
+export function acceptedLevel(s: CoreState): number {
   const leastLevel = s.peers.some((peer) => peer.witness !== null) ? WITNESS_LEVEL : 0;
-  let level = maxLevel;
+  let level = levelLimit(s);
   for (const peer of s.peers) {
     if (peer.witness !== null) {
       continue;
@@ -233,10 +240,11 @@ function raiseLevel(s: CoreState): void {
     const isHeard = s.nowMs - peer.heardMs < s.options.electionTimeoutMinMs;
     level = Math.min(level, isHeard ? peer.maxLevel : leastLevel);
   }
-  if (level <= s.levels.level || !isReadable(s) || s.transferTo !== 0) {
-    return;
-  }
-  appendLevel(s, level);
+  return level;
+}
+
+function levelLimit({ options, config }: CoreState): number {
+  return Math.min(options.maxLevel ?? 0, config.clusterLevel?.() ?? Infinity);
 }
 
 /**
@@ -248,7 +256,7 @@ function initialLevel(s: CoreState): number {
   if (assumedLevel === undefined || s.log.lastIndex > 0) {
     return 0;
   }
-  let level = s.options.maxLevel ?? 0;
+  let level = levelLimit(s);
   for (const peer of s.peers) {
     if (peer.witness === null) {
       level = Math.min(level, peer.voteLevel < 0 ? assumedLevel : peer.voteLevel);
