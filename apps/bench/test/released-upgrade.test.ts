@@ -1,14 +1,17 @@
-import { type ChildProcess, fork } from "node:child_process";
+import { type ChildProcess, execFile, fork } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, mkdtempSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { ClusterAdmin, prepareCluster, type ClusterNode } from "@dt/server";
 import { RELEASES } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, onTestFinished, test, type TestContext } from "vitest";
-import { runUpgrade } from "../src/suites/upgrade-bench.ts";
+import { LAUNCHER, runUpgrade, useBuild } from "../src/suites/upgrade-bench.ts";
 import type { CountersOptions } from "./counters-server.kit.ts";
 import { buildReleased } from "./released-build.kit.ts";
 
@@ -170,5 +173,73 @@ test.for(UPGRADES)(
     for (const server of servers) {
       await expect.poll(() => ask(server, "counts"), { timeout: PATIENCE_MS }).toEqual(load.counts);
     }
+  },
+);
+
+test.for(["715ebb5a"])(
+  "rolls an upgrade from %s back after the fourth of five nodes, with default settings",
+  { timeout: 300_000 },
+  async (release, context) => {
+    const dt = await programOf(release, context);
+    const before = join(dirname(dt), "..", "..", "server", "dist", "src", "main.js");
+    const after = fileURLToPath(new URL("main.js", import.meta.resolve("@dt/server")));
+    const directory = mkdtempSync(join(scratch, "rollback-"));
+    const cluster = await prepareCluster({ directory, nodeCount: 5, program: LAUNCHER });
+    onTestFinished(() => cluster.close());
+    cluster.nodes.forEach((node) => useBuild(node, before));
+    await cluster.start();
+    const raft = new RaftClient({ endpoints: cluster.endpoints, timeoutMs: PATIENCE_MS });
+    onTestFinished(() => raft.close());
+    const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
+    const runReleased = async (line: string): Promise<string> => {
+      const flags = ["--endpoints", cluster.endpoints, "--timeout", String(PATIENCE_MS)];
+      const argv = [dt, ...line.split(" "), ...flags];
+      return (await promisify(execFile)(process.execPath, argv, { cwd: directory })).stdout;
+    };
+    /** The number of keys in each tree. */
+    const trees = new Map([[new KvClient(raft, { groupId: 1, timeoutMs: PATIENCE_MS }), 0]]);
+    const addTree = async (members: number[]): Promise<void> => {
+      const { groupId } = await admin.groups.add({
+        kind: "tree",
+        members,
+        hasWitness: members.length === 2,
+      });
+      trees.set(new KvClient(raft, { groupId, timeoutMs: PATIENCE_MS }), 0);
+    };
+    const restart = async (nodes: readonly ClusterNode[], build: string): Promise<void> => {
+      for (const node of nodes) {
+        await admin.drain(node.nodeId, false, { requireQuorum: true });
+        await node.stop(PATIENCE_MS);
+        useBuild(node, build);
+        await node.start();
+        for (const [tree, count] of trees) {
+          await tree.put(`steps/${count}`, "done");
+          trees.set(tree, count + 1);
+        }
+      }
+    };
+
+    await addTree([1]);
+    await addTree([1, 2, 3]);
+    await runReleased("mq topic create orders");
+    const upgraded = cluster.nodes.slice(0, 4);
+    await restart(upgraded, after);
+    await addTree([3, 4]);
+    await runReleased("mq produce orders first");
+    // A backup also makes the upgraded nodes write snapshots.
+    await runReleased("backup save mixed.backup");
+    await restart(upgraded.toReversed(), before);
+
+    for (const [tree, count] of trees) {
+      for (let step = 0; step < count; step++) {
+        expect(await tree.get(`steps/${step}`)).not.toBeNull();
+      }
+    }
+    expect(await runReleased("mq consume orders")).toContain("first");
+    const phases = async (): Promise<Set<string>> =>
+      new Set(
+        (await admin.status()).groups.flatMap(({ nodes }) => nodes.map(({ phase }) => phase)),
+      );
+    await expect.poll(phases, { timeout: PATIENCE_MS }).toEqual(new Set(["running"]));
   },
 );

@@ -59,7 +59,8 @@ export function describeFailure(
     return { exitCode: CliExit.usage, text: error.message };
   }
   if (isLocal(error)) {
-    return { exitCode: CliExit.failed, text: join(error.message, ADVICE[error.code]) };
+    const hint = (error.code === "DT_SERVER_GROUP_PENDING" ? advice : null) ?? ADVICE[error.code];
+    return { exitCode: CliExit.failed, text: join(error.message, hint) };
   }
   const text = isError(error) ? `${error.name}: ${error.message}` : String(error);
   return { exitCode: CliExit.failed, text: `unexpected error: ${text}` };
@@ -293,6 +294,9 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_SERVER_GROUP_UNKNOWN: "list the groups: dt cluster groups",
   DT_SERVER_GROUP_PENDING:
     "see what delays them with dt cluster groups, then rerun the command to resume",
+  DT_SERVER_DRAIN_PENDING:
+    "see why with dt cluster groups, then rerun the command, or undo it with --end",
+  DT_SERVER_QUORUM_NEEDED: "start or add other replicas first: see dt cluster groups",
   DT_SERVER_NODES_AWAY:
     "start the nodes that are down, and end any drain: dt cluster drain ID --end",
   DT_SERVER_NO_PORT: "choose lower ports with --port",

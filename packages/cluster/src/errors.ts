@@ -141,6 +141,16 @@ export type ServerFault =
       readonly groups: readonly { readonly groupId: number; readonly reason: string }[];
     }
   /**
+   * A drained node still leads groups at the timeout, or has stopped responding. It stays drained.
+   * Remedy: Start the other replicas of those groups, and retry.
+   */
+  | { readonly code: "DT_SERVER_DRAIN_PENDING"; readonly problems: readonly string[] }
+  /**
+   * Groups would have no quorum without the nodes to be drained.
+   * Remedy: Start or add other replicas of those groups, and retry.
+   */
+  | { readonly code: "DT_SERVER_QUORUM_NEEDED"; readonly groupIds: readonly number[] }
+  /**
    * Nodes that must respond or lead groups are unreachable or drained. Nothing was changed.
    * Remedy: Start them, or end the drain.
    */
@@ -283,6 +293,10 @@ function describe(fault: ServerFault, cause: unknown): string {
       return `these groups do not have their new members yet: ${fault.groups
         .map(({ groupId, reason }) => `${groupId} (${reason})`)
         .join(", ")}`;
+    case "DT_SERVER_DRAIN_PENDING":
+      return `the drain has not finished: ${fault.problems.join("; ")}`;
+    case "DT_SERVER_QUORUM_NEEDED":
+      return `a stop would leave these groups without a quorum: ${fault.groupIds.join(", ")}`;
     case "DT_SERVER_NODES_AWAY":
       return fault.nodes.map(({ nodeId, reason }) => `node ${nodeId}: ${reason}`).join("; ");
     case "DT_SERVER_GROUP_KIND":

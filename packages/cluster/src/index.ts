@@ -7,6 +7,7 @@ export {
   type AdminStep,
   type BalanceOptions,
   type ClusterAdminOptions,
+  type DrainOptions,
 } from "./admin/cluster-admin.ts";
 export type { ClusterStatus, GroupRow, NodeRow } from "./admin/cluster-status.ts";
 export { failureDomains, type FailureDomain } from "./admin/fault-tolerance.ts";

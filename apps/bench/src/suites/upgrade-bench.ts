@@ -34,7 +34,7 @@ export interface UpgradeOptions extends WarmUp {
 /** The file next to a node's configuration that names the server program for its next start. */
 export const BUILD_FILE = "build";
 
-const LAUNCHER = fileURLToPath(new URL("upgrade-server.js", import.meta.url));
+export const LAUNCHER: string = fileURLToPath(new URL("upgrade-server.js", import.meta.url));
 const STOP_MS = 20_000;
 /** How long the mixed-version cluster runs after each step. */
 const MIXED_MS = 2000;
@@ -145,7 +145,7 @@ async function treesOf(target: KvTarget, cluster: Cluster, count: number): Promi
   return [target.kv, ...trees];
 }
 
-function useBuild({ configFile }: ClusterNode, main: string): void {
+export function useBuild({ configFile }: ClusterNode, main: string): void {
   writeFileSync(join(dirname(configFile), BUILD_FILE), main);
 }
 

@@ -29,6 +29,7 @@ import { describeDomains, warnOfPlacement } from "./zone-report.ts";
 
 interface DrainOptions extends ConfirmOptions {
   readonly end: boolean;
+  readonly requireQuorum: boolean;
   readonly zone?: string;
 }
 
@@ -56,6 +57,11 @@ export function registerNodeCommands(cluster: Command, context: CliContext): voi
   adminCommand(cluster, "drain")
     .argument("[id]", "node id; default: the first node in --endpoints", parseNodeId)
     .option("--zone <name>", "drain all nodes of this zone")
+    .option(
+      "--require-quorum",
+      "fail if a stop would end the quorum of a group with several replicas",
+      false,
+    )
     .option("--end", "end the drain, so that the node can lead again", false)
     .option("--yes", "skip the confirmation", false)
     .description("transfer all leaderships away from a node or zone until it restarts")
@@ -101,7 +107,8 @@ async function drainNode(
   given: number | null,
   options: DrainOptions,
 ): Promise<void> {
-  const { zone, end } = options;
+  const { zone, end, requireQuorum } = options;
+  const checks = { mustFinish: true, requireQuorum };
   if (zone !== undefined && given !== null) {
     throw usageError("pass either a node id or --zone");
   }
@@ -123,12 +130,12 @@ async function drainNode(
       };
       if (zone !== undefined) {
         await confirm(`zone ${zone}`, (node) => node.zone === zone);
-        return admin.drainZone(zone, end);
+        return admin.drainZone(zone, end, checks);
       }
       const [first] = addresses as [HostPort, ...HostPort[]];
       const nodeId = given ?? (await raft.status(first, time.leftMs())).nodeId;
       await confirm(`node ${nodeId}`, (node) => node.nodeId === nodeId);
-      return admin.drain(nodeId, end);
+      return admin.drain(nodeId, end, checks);
     },
   );
   await printNodes(context, options, clusterStatus);

@@ -33,7 +33,14 @@ async function takeOver(
     const warning = `make sure that ${lost} is stopped and never restarts with its old data`;
     await confirm(context, groupId, warning);
   }
-  const clusterStatus = await withAdmin(context, options, false, (admin) => admin.takeOver(plan));
+  const clusterStatus = await withAdmin(context, options, false, (admin) =>
+    admin.takeOver(plan).catch((error: unknown) => {
+      if (pendingOf(error).length > 0) {
+        context.advice = "the change continues in the background: follow it with dt cluster groups";
+      }
+      throw error;
+    }),
+  );
   await printRows(
     context,
     options,

@@ -73,7 +73,9 @@ export function failureOf(
     const { code } = error;
     const mayHaveExecuted =
       !isRead &&
-      (error instanceof MqError ? error.mayHaveExecuted : code === "DT_SERVER_GROUP_PENDING");
+      (error instanceof MqError
+        ? error.mayHaveExecuted
+        : code === "DT_SERVER_GROUP_PENDING" || code === "DT_SERVER_DRAIN_PENDING");
     const message = withoutCode(code, error.message);
     return jsonResponse(STATUSES[code] ?? CONFLICT, { code, message, mayHaveExecuted });
   }

@@ -29,6 +29,7 @@ import {
   type Listed,
   type NodeRow,
 } from "./cluster-status.ts";
+import { checkDrained, checkQuorums } from "./drain-checks.ts";
 import { planTakeOver, takeOver, type TakeOverPlan } from "./forced-takeover.ts";
 import { followedIn } from "./group-health.ts";
 import { askNodes, nodeService } from "./node-reports.ts";
@@ -51,6 +52,17 @@ export interface BalanceOptions {
   readonly leadersOnly?: boolean;
   /** Dry run: returns the moves without making them. Default: false. */
   readonly isTrial?: boolean;
+}
+
+/** Options of `ClusterAdmin.drain` and `drainZone`. */
+export interface DrainOptions {
+  /** Rejects with DT_SERVER_DRAIN_PENDING at the timeout, instead of resolving with the last status. Default: false. */
+  readonly mustFinish?: boolean;
+  /**
+   * Waits until every group with several replicas has a quorum without the drained nodes, before and after the drain.
+   * Rejects with DT_SERVER_QUORUM_NEEDED at the timeout. Implies `mustFinish`. Default: false.
+   */
+  readonly requireQuorum?: boolean;
 }
 
 const RESPONSE_MS = 2000;
@@ -323,36 +335,61 @@ export class ClusterAdmin {
 
   /**
    * Drains a node: it transfers the leadership of its groups to other nodes until it restarts. With `ends`, the node
-   * may lead again. Resolves when the node leads no group that has another voter, or after `timeoutMs`.
+   * may lead again. Resolves when the node leads no group that has another voter, or after `timeoutMs`; see `mustFinish`.
    * The only complete replica of a partition keeps leading until another one is rebuilt.
    */
-  async drain(nodeId: number, ends: boolean = false): Promise<ClusterStatus> {
+  async drain(
+    nodeId: number,
+    ends: boolean = false,
+    options: DrainOptions = {},
+  ): Promise<ClusterStatus> {
     const { nodes } = await this.look();
     const node = nodes.find((each) => each.nodeId === nodeId);
     if (node === undefined) {
       throw notAMember(nodeId);
     }
-    return this.#drain([node], ends);
+    return this.#drain([node], ends, options);
   }
 
   /** Like `drain`, for the reachable nodes of a zone. Rejects with DT_RAFT_MEMBERS_INVALID for a zone without nodes. */
-  async drainZone(zone: string, ends: boolean = false): Promise<ClusterStatus> {
-    return this.#drain(nodesInZone(await this.look(), zone).filter(isReachable), ends);
+  async drainZone(
+    zone: string,
+    ends: boolean = false,
+    options: DrainOptions = {},
+  ): Promise<ClusterStatus> {
+    return this.#drain(nodesInZone(await this.look(), zone).filter(isReachable), ends, options);
   }
 
-  async #drain(nodes: readonly NodeRow[], ends: boolean): Promise<ClusterStatus> {
+  async #drain(
+    nodes: readonly NodeRow[],
+    ends: boolean,
+    { mustFinish = false, requireQuorum = false }: DrainOptions,
+  ): Promise<ClusterStatus> {
+    const ids = ends ? [] : nodes.map(({ nodeId }) => nodeId);
+    if (requireQuorum) {
+      await this.#require((now) => checkQuorums(now, ids));
+    }
     await Promise.all(
       nodes.map(async (node) => {
         const service = await nodeService(this.#raft, node, this.#timeoutMs);
         await service.drain({ ends });
       }),
     );
-    const isDrained = (id: number): boolean => nodes.some(({ nodeId }) => nodeId === id);
-    return this.until(
-      ({ groups }) =>
-        ends ||
-        !groups.some(({ leaderId, voters }) => isDrained(leaderId) && !voters.every(isDrained)),
-    );
+    const check = (now: ClusterStatus): ServerError | null =>
+      checkDrained(now, ids) ?? (requireQuorum ? checkQuorums(now, ids) : null);
+    return mustFinish || requireQuorum
+      ? this.#require(check)
+      : this.until((now) => check(now) === null);
+  }
+
+  /** Polls the status until `check` finds no error. Rejects with its error at the timeout. */
+  async #require(check: (now: ClusterStatus) => ServerError | null): Promise<ClusterStatus> {
+    const last = await this.until((now) => check(now) === null);
+    const error = check(last);
+    if (error !== null) {
+      throw error;
+    }
+    return last;
   }
 
   /**
@@ -544,8 +581,8 @@ export class ClusterAdmin {
     const now = clusterStatus.groups.find((each) => each.groupId === groupId)?.leaderId;
     if (leaderId !== 0 && leaderId !== now) {
       await this.transfer(groupId, leaderId);
-      clusterStatus = await this.until(({ groups }) =>
-        groups.some((each) => each.groupId === groupId && each.leaderId !== 0),
+      clusterStatus = await this.#require((after) =>
+        rowsById(after).get(groupId)?.leaderId === 0 ? pending(after, [groupId]) : null,
       );
     }
     return clusterStatus;

@@ -106,19 +106,18 @@ export async function takeOver(
     const service = await nodeService(raft, survivor, timeoutMs);
     await service.takeOver({ groupId });
   }
+  const moveTo = async (members: readonly number[]): Promise<ClusterStatus> => {
+    await admin.groups.change(groupId, { members, replicas });
+    const last = await admin.until((now) => hasVoters(rowIn(now), members));
+    if (!hasVoters(rowIn(last), members)) {
+      throw pending(last, [groupId]);
+    }
+    return last;
+  };
   // An abandoned node must not return with entries that the others never had.
-  await admin.groups.change(groupId, { members: [survivor.nodeId], replicas });
-  const clusterStatus = await admin.until((now) => hasVoters(rowIn(now), [survivor.nodeId]));
-  if (!hasVoters(rowIn(clusterStatus), [survivor.nodeId])) {
-    throw pending(clusterStatus, [groupId]);
-  }
+  const clusterStatus = await moveTo([survivor.nodeId]);
   const next = nextReplica(clusterStatus, plan);
-  if (next === null) {
-    return clusterStatus;
-  }
-  const members = [survivor.nodeId, next];
-  await admin.groups.change(groupId, { members, replicas });
-  return admin.until((now) => hasVoters(rowIn(now), members));
+  return next === null ? clusterStatus : moveTo([survivor.nodeId, next]);
 }
 
 /** The eligible replacement with the best spread and then the fewest groups, or null. */

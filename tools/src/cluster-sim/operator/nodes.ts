@@ -2,6 +2,7 @@
 import { KNOWN_LEVEL } from "@dt/raft";
 import type { SimRandom } from "@dt/raft/testing";
 import { missingReplicas, nameOf, settle } from "../checks/convergence.ts";
+import { checkDrain, checkHeldBack } from "../checks/upgrade.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { groupsOn, replicasOn } from "../cluster/groups.ts";
 import type { Machine } from "../cluster/machine.ts";
@@ -85,17 +86,7 @@ export async function balance(cluster: Cluster): Promise<void> {
 }
 
 export async function restartNode(cluster: Cluster, machine: Machine): Promise<void> {
-  const leaderships = (): string[] =>
-    groupsOn(cluster.machines)
-      .filter(({ leader, voters }) => leader?.machine === machine && voters.length > 1)
-      .map((group) => `${nameOf(group)} in term ${group.leader?.term}`);
-  const before = leaderships();
-  await cluster.complete(`cluster drain ${machine.nodeId} --yes`);
-  const kept = leaderships().filter((text) => before.includes(text));
-  cluster.world.fail(
-    "honesty",
-    ...kept.map((text) => `dt cluster drain succeeded, but ${machine.name} still leads ${text}`),
-  );
+  await checkDrain(cluster, machine);
   await machine.stop();
   cluster.start(machine);
   await settle(cluster);
@@ -103,11 +94,13 @@ export async function restartNode(cluster: Cluster, machine: Machine): Promise<v
 
 /** Removes `raft.maxLevel` in a rolling restart. */
 export async function raiseLevel(cluster: Cluster): Promise<void> {
-  if (cluster.maxLevel === undefined) {
+  const { maxLevel, machines } = cluster;
+  if (maxLevel === undefined) {
     return;
   }
   cluster.maxLevel = undefined;
-  for (const machine of cluster.machines) {
+  for (const [at, machine] of machines.entries()) {
+    await checkHeldBack(cluster, maxLevel, machines.slice(at));
     await restartNode(cluster, machine);
   }
   const lower = await cluster.world.waitFor(30_000, () =>

@@ -16,12 +16,6 @@ export interface Finding {
 /** Faults that are not fixed yet. They do not fail a run. After a fix, move the entry to `MUTATIONS`. */
 export const KNOWN_FAILURES: readonly Finding[] = [
   {
-    id: "drain-succeeds-without-draining",
-    failure: /^honesty: dt cluster drain succeeded/u,
-    focus: ["jobs", "drain", "power"],
-    seed: 25,
-  },
-  {
     id: "leader-that-cannot-replicate-stays",
     failure: /^liveness: unavailable during mtu/u,
     focus: ["keys", "mtu", "zones"],

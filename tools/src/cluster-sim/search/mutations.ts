@@ -86,6 +86,28 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 2,
   },
   {
+    id: "drain-succeeds-without-draining",
+    patches: [
+      {
+        file: "cli/cluster/nodes-command.js",
+        find: "mustFinish: true, requireQuorum",
+        replace: "",
+      },
+    ],
+    failure: /^honesty: dt cluster drain succeeded/u,
+    focus: ["jobs", "drain", "power"],
+    seed: 25,
+  },
+  {
+    id: "first-upgraded-node-cannot-return",
+    patches: [
+      { file: "raft/core/replication/leader.js", find: "config.clusterLevel?.()", replace: "null" },
+    ],
+    failure: /^level: group \d+ is above/u,
+    focus: ["pods", "messages", "level", "reset"],
+    seed: 1,
+  },
+  {
     id: "replica-reads-are-stale",
     patches: [
       { file: "kv/client/client-options.js", find: "? FLAG_REPLICA", replace: "? FLAG_STALE" },

@@ -73,7 +73,7 @@ async function administrate(
     case "balance":
       return { moves: await admin.balance({ isTrial: action.isTrial }) };
     case "drain":
-      await admin.drain(action.nodeId, action.ends);
+      await admin.drain(action.nodeId, action.ends, { mustFinish: true });
       break;
     case "transfer":
       await admin.transfer(action.groupId, action.leaderId);
