@@ -95,37 +95,35 @@ export async function untilDone<T>(
   work: (raft: RaftClient) => Promise<T | null>,
   retrying: string = "this node cannot join the cluster yet; retrying",
 ): Promise<T> {
-  const raft = new RaftClient({
-    endpoints: config.contacts ?? config.members,
-    timeoutMs: TRY_MS,
-    // Another cluster may have the address of a former peer.
-    rpc: { ...security.clientOptions, identity: { clusterId: config.clusterId } },
-  });
-  const onAbort = (): void => void raft.close();
-  signal.addEventListener("abort", onAbort);
-  try {
-    for (let lastCode = ""; ;) {
-      signal.throwIfAborted();
-      try {
-        const done = await work(raft);
-        if (done !== null) {
-          return done;
-        }
-      } catch (error) {
-        signal.throwIfAborted();
-        const code = errorCode(error);
-        if (code === "DT_RAFT_MEMBERS_INVALID") {
-          throw error;
-        }
-        if (code !== lastCode) {
-          lastCode = code;
-          logger.warn({ error }, retrying);
-        }
+  for (let lastCode = ""; ; await sleep(PAUSE_MS, null, { signal })) {
+    signal.throwIfAborted();
+    // Each attempt has new connections, because the seed may have led to a node that is not a member either.
+    const raft = new RaftClient({
+      endpoints: config.contacts ?? config.members,
+      timeoutMs: TRY_MS,
+      // Another cluster may have the address of a former peer.
+      rpc: { ...security.clientOptions, identity: { clusterId: config.clusterId } },
+    });
+    const onAbort = (): void => void raft.close();
+    signal.addEventListener("abort", onAbort);
+    try {
+      const done = await work(raft);
+      if (done !== null) {
+        return done;
       }
-      await sleep(PAUSE_MS, null, { signal });
+    } catch (error) {
+      signal.throwIfAborted();
+      const code = errorCode(error);
+      if (code === "DT_RAFT_MEMBERS_INVALID") {
+        throw error;
+      }
+      if (code !== lastCode) {
+        lastCode = code;
+        logger.warn({ error }, retrying);
+      }
+    } finally {
+      signal.removeEventListener("abort", onAbort);
+      await raft.close();
     }
-  } finally {
-    signal.removeEventListener("abort", onAbort);
-    await raft.close();
   }
 }
