@@ -45,9 +45,11 @@ export async function checkDrain(cluster: Cluster, machine: Machine): Promise<vo
   const hasSpare =
     groups[0].voters.length > 2 &&
     groups.every(({ voters, hasWitness }) => voters.length !== 2 || hasWitness);
-  await cluster.complete(
-    `cluster drain ${machine.nodeId} --yes ${hasSpare ? "--require-quorum" : ""}`,
-  );
+  const line = `cluster drain ${machine.nodeId} --yes ${hasSpare ? "--require-quorum" : ""}`;
+  // Few faults outlast the default timeout.
+  if ((await cluster.dt(`${line} --timeout 300`)).code !== 0) {
+    await cluster.complete(line);
+  }
   const kept = leaderships().filter((text) => before.includes(text));
   cluster.world.fail(
     "honesty",

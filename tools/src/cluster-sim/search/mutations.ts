@@ -95,8 +95,8 @@ export const MUTATIONS: readonly Mutation[] = [
       },
     ],
     failure: /^honesty: dt cluster drain succeeded/u,
-    focus: ["jobs", "drain", "power"],
-    seed: 25,
+    focus: ["jobs", "drain", "slow-disk", "power"],
+    seed: 2,
   },
   {
     id: "first-upgraded-node-cannot-return",
