@@ -247,9 +247,21 @@ test("a replica is not rebuilt from a leader whose own copy is corrupt without i
   expect(warnings.join()).not.toContain("rebuilding");
 });
 
-test("a replica of a pair whose old snapshots are corrupt is rebuilt", async () => {
-  const { down, up, dropHead, files, ids, scrub, trim, snapshot, untilComplete, warnings } =
-    await start(3, 2);
+test("a replica of a pair whose old snapshots are corrupt keeps its log", async () => {
+  const {
+    down,
+    up,
+    dropHead,
+    files,
+    group,
+    ids,
+    lead,
+    scrub,
+    trim,
+    snapshot,
+    untilComplete,
+    warnings,
+  } = await start(3, 2);
   const id = ids()[1]!;
   await trim(25);
   await snapshot();
@@ -258,8 +270,12 @@ test("a replica of a pair whose old snapshots are corrupt is rebuilt", async () 
   await up(id);
   files(id, "snapshot/*[0-9]/data").forEach((file) => flip(file, 30));
   await scrub(id);
-  await expect.poll(() => warnings).toContain(`${id}: rebuilding an incomplete replica`);
+  expect(warnings).toContain(`${id}: snapshot is corrupt`);
+  const request = { incarnation: 1, digestIndex: 0 };
+  await expect.poll(() => group(id)!.onInspect(request)).toMatchObject({ lack: 1 });
+  await lead(id);
   await untilComplete(id, 25);
+  expect(warnings.join()).not.toContain("rebuilding");
 });
 
 test("the only replica names the lost offsets, restarts, and continues after a trim", async () => {

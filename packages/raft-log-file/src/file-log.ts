@@ -1,5 +1,5 @@
 import { bisect } from "@dt/codec/internal";
-import type { DamagedRange, EntryBatch, LogState, RaftLog, Write } from "@dt/raft";
+import type { DamagedRange, EntryBatch, LogState, RaftLog, RemovedEnd, Write } from "@dt/raft";
 import type { LogCounters } from "./append/log-counters.ts";
 import { importBundledFile, readBundled, removeBundled } from "./bundles/bundled-file.ts";
 import type { StatusFile } from "./directory/status-file.ts";
@@ -152,7 +152,7 @@ export class FileLog implements RaftLog {
           onRepaired,
         );
         for await (const found of scan) {
-          yield typeof found === "number" ? found : rangeOf(found);
+          yield typeof found === "number" ? found : { ...rangeOf(found), cause: found.cause };
         }
       }
     }
@@ -253,11 +253,11 @@ export class FileLog implements RaftLog {
    * Rejects with DT_LOG_IN_USE unless the log is closed, and with DT_LOG_CORRUPT, without changing
    * anything, if term and vote are lost. After a system error, the log may have been removed.
    */
-  remove(isOnly = false): Promise<void> {
+  remove(isOnly = false, leaderEnd?: RemovedEnd): Promise<void> {
     if (!this.#isClosed && this.#removing === null) {
       return Promise.reject(this.inUse());
     }
-    this.#removing ??= this.#remove(isOnly);
+    this.#removing ??= this.#remove(isOnly, leaderEnd);
     return this.#removing;
   }
 
@@ -278,7 +278,7 @@ export class FileLog implements RaftLog {
     return new LogError({ code: "DT_LOG_IN_USE", directory, pid: process.pid });
   }
 
-  async #remove(isOnly: boolean): Promise<void> {
+  async #remove(isOnly: boolean, leaderEnd?: RemovedEnd): Promise<void> {
     const { directory, groupId, storeId } = this.#location;
     this.#isClosed = false;
     try {
@@ -286,7 +286,7 @@ export class FileLog implements RaftLog {
       const isBundled = (await readBundled(this.#fileSystem, directory)) !== null;
       const last = this.#lostEnd === null ? this.#parts?.segments.last : undefined;
       const end = last && { index: last.nextIndex - 1, term: last.lastTerm };
-      const known = { isOnly, end, isComplete: !isBundled && !this.isIncomplete() };
+      const known = { isOnly, end, leaderEnd, isComplete: !isBundled && !this.isIncomplete() };
       await removeLog(backgroundOf(this.#fileSystem), directory, identity, this.#options, known);
       this.#journal?.forget(groupId);
       if (isBundled) {

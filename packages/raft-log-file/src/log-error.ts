@@ -112,7 +112,13 @@ export type LogFault =
    * A read-only operation, such as open, read or list, failed.
    * Remedy: Check the disk, and retry.
    */
-  | { readonly code: "DT_LOG_IO"; readonly file: string; readonly operation: string }
+  | {
+      readonly code: "DT_LOG_IO";
+      readonly file: string;
+      readonly operation: string;
+      /** For a read of entries: the first one that was wanted from the file. */
+      readonly index?: number;
+    }
   /**
    * The log or the directory is not open.
    * Remedy: Open it again.

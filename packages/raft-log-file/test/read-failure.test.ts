@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { LOG_PATH, openOn } from "./disk-log.ts";
+import { LOG_PATH, logOn, openOn } from "./disk-log.ts";
 import { readRecords, store } from "./entry-maker.ts";
 import { fixture } from "./faulty-log.ts";
 import { EVERYTHING_SURVIVES } from "../src/testing/index.ts";
@@ -25,6 +25,27 @@ describe("a read that fails", () => {
     await log.close();
     expect(disk.openFiles).toBe(0);
   });
+
+  test.each([
+    { leaderEnd: { index: 9, term: 2 }, removedEnd: { index: 9, term: 2 } },
+    { leaderEnd: { index: 9, term: 1 }, removedEnd: { index: 0, term: 3 } },
+  ])(
+    "on the last flush is no torn write, and a removal keeps the vote and a safe end: %j",
+    async ({ leaderEnd, removedEnd }) => {
+      const { disk: before, maker, log } = await fixture();
+      const hardState = { term: 2, vote: 3, commitIndex: 0 };
+      await store(log, maker.write(maker.filled(2, 1, 6000), 0, hardState));
+      const disk = before.crash(EVERYTHING_SURVIVES);
+      disk.fault = ({ kind, position, bytes }) =>
+        kind === "read" && position <= 9000 && position + bytes > 9000 ? { error: "EIO" } : null;
+      const unreadable = logOn(disk);
+      await expect(unreadable.open()).rejects.toMatchObject({ code: "EIO" });
+      await unreadable.close();
+      await unreadable.remove(false, leaderEnd);
+      await using emptied = logOn(disk);
+      expect(await emptied.open()).toMatchObject({ lastIndex: 0, hardState, removedEnd });
+    },
+  );
 
   test("on an index hint only slows down the open", async () => {
     const { disk, maker, log } = await fixture();

@@ -10,6 +10,7 @@ export {
   startsHistory,
   type HistoryStart,
 } from "./core/history.ts";
+export { isUnreadable } from "./log/raft-log.ts";
 export { firstIntact } from "./log/snapshot-store.ts";
 export { continues, isIntactAt } from "./node/recovery/recover-state.ts";
 export { LOG_START_ID } from "./core/replication/snapshotting.ts";

@@ -11,6 +11,7 @@ import { DiscardedEntryError } from "@dt/raft/internal";
 import type { DataDirectory, FileLogOptions } from "@dt/raft-log-file";
 import { addBackupService } from "../backup/backup-service.ts";
 import { errorCode } from "../error-code.ts";
+import { canRebuild, RepairLimit } from "../health/repair-policy.ts";
 import { FIRST_WITNESS, type GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { DroppedFiles } from "../recovery/dropped-files.ts";
@@ -67,6 +68,7 @@ export class HostedGroups {
   readonly #opened = new Map<number, Opened>();
   /** The failed replicas that have entries which a recovery has discarded. */
   readonly #outdated = new Set<number>();
+  readonly #repairs = new RepairLimit();
   readonly #warnedKinds = new Set<string>();
   /** The number of groups that are starting. */
   #starting = 0;
@@ -108,12 +110,13 @@ export class HostedGroups {
     try {
       const group = await this.#addGroup(groupId, entry, opened.parts, start, events);
       if (!("store" in opened.parts.stateMachine) || hooksOf(opened, "failed").length > 0) {
-        group.allowRestarts();
+        group.allowRestarts(() => this.#repairs.allows(groupId));
       }
       opened.failedStarts = 0;
       opened.hasStarted = true;
       return group;
     } catch (error) {
+      this.#repairs.onFailed(groupId, error, this.#logger);
       opened.failedStarts = failedStarts;
       await this.#release(groupId, "failed");
       throw error;
@@ -191,7 +194,12 @@ export class HostedGroups {
         // Every node supports the config group's feature level. A higher one would lock out a slow
         // node during a rolling upgrade.
         assumedLevel: this.#raft.group(CONFIG_GROUP_ID)?.status().level ?? 0,
+        rebuildPeers: (error) =>
+          canRebuild(error, storage) && this.#repairs.allows(groupId)
+            ? (this.#raft.group(CONFIG_GROUP_ID)?.configuration.members ?? [])
+            : null,
         onFailed: (error) => {
+          this.#repairs.onFailed(groupId, error, this.#logger);
           if (error.cause instanceof DiscardedEntryError) {
             this.#outdated.add(groupId);
           }

@@ -1,6 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "@dt/codec/internal";
-import { addDirectoryCommands, addKvCommands, KvStateMachine, onChange } from "@dt/kv";
+import {
+  addDirectoryCommands,
+  addKvCommands,
+  KvStateMachine,
+  onChange,
+  type KvResult,
+} from "@dt/kv";
 import {
   addLocateCommand,
   KNOWN_LEVEL,
@@ -9,6 +15,7 @@ import {
   type Logger,
   type Member,
   type RaftError,
+  type ServedGroup,
 } from "@dt/raft";
 import { DataDirectory, resolveFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
@@ -40,6 +47,7 @@ import { HostedGroups } from "../groups/hosted-groups.ts";
 import { MovedReplicas } from "../groups/moved-replicas.ts";
 import { MemberWatch } from "../health/member-watch.ts";
 import { NodeHealth } from "../health/node-health.ts";
+import { canRebuild, isRepair } from "../health/repair-policy.ts";
 import { Scrubber } from "../health/scrubber.ts";
 import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
@@ -284,13 +292,13 @@ class NodeHost {
       },
     );
     const stateMachine = new KvStateMachine();
-    const snapshots = directory.snapshots(CONFIG_GROUP_ID);
+    let snapshots = directory.snapshots(CONFIG_GROUP_ID);
     const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
     const leaderTasks = new LeaderTasks((err) => logger.error({ err }, "a leader task failed"));
     let onApplied = (): void => {};
     const onRecovery = logRecovery(logger, CONFIG_GROUP_ID);
-    const log = directory.log(CONFIG_GROUP_ID, { ...storage, onRecovery });
-    const group = await raft.addGroup({
+    let log = directory.log(CONFIG_GROUP_ID, { ...storage, onRecovery });
+    const served: ServedGroup<KvResult> = {
       groupId: CONFIG_GROUP_ID,
       stateMachine,
       log,
@@ -300,11 +308,20 @@ class NodeHost {
       firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
       // A new cluster does not wait for initial members that have not started yet.
       assumedLevel: KNOWN_LEVEL,
+      rebuildPeers: (error) => (canRebuild(error, storage) ? members : null),
       onFailed,
       onLeading: (term) => leaderTasks.onLeading(term),
       onApplied: () => onApplied(),
       onMemberChange: ({ connection }, next) =>
         this.#audit?.follow(connection.peer, memberEvent(next)) ?? ignore,
+    };
+    const group = await raft.addGroup(served).catch((error: unknown) => {
+      if (!isRepair(error)) {
+        throw error;
+      }
+      log = directory.log(CONFIG_GROUP_ID, storage);
+      snapshots = directory.snapshots(CONFIG_GROUP_ID);
+      return raft.addGroup({ ...served, log, snapshots });
     });
     await this.#members.start(raft, group);
     const commands = raft.commands(CONFIG_GROUP_ID);

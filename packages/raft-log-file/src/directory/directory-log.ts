@@ -1,6 +1,12 @@
 import { join } from "node:path";
 import { isError } from "@dt/codec/internal";
-import { KNOWN_LEVEL, type EntryBatch, type HeardCommit, type LogState } from "@dt/raft";
+import {
+  KNOWN_LEVEL,
+  type EntryBatch,
+  type HeardCommit,
+  type LogState,
+  type RemovedEnd,
+} from "@dt/raft";
 import { noSpace } from "../append/write-failure.ts";
 import { FileLog, type FileLogLocation } from "../file-log.ts";
 import type { FileSystem } from "../fs/file-system.ts";
@@ -104,12 +110,12 @@ export class DirectoryLog extends FileLog {
     return this.#ending.then(() => super.close());
   }
 
-  override async remove(isOnly = false): Promise<void> {
+  override async remove(isOnly = false, leaderEnd?: RemovedEnd): Promise<void> {
     const { isFree, onRemoved } = this.#location;
     if (!isFree(this)) {
       throw this.inUse();
     }
-    await super.remove(isOnly);
+    await super.remove(isOnly, leaderEnd);
     onRemoved();
   }
 

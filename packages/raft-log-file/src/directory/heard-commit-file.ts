@@ -7,6 +7,7 @@ import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { isOutOfSpace } from "../log-error.ts";
 import { FileCache } from "../read/file-cache.ts";
+import { SalvagedFile } from "../fs/salvaged-file.ts";
 
 const NAME = "heard-commit";
 /** The received commit index, and optionally the node's own. Earlier versions use only the first record. */
@@ -175,7 +176,7 @@ async function read(
   }
   try {
     const bytes = Buffer.alloc(2 * RECORD_BYTES);
-    await readInto(file, bytes, 0, bytes.length, 0);
+    await readInto(new SalvagedFile(file), bytes, 0, bytes.length, 0);
     const heard = decode(identity, bytes.subarray(0, RECORD_BYTES)) ?? NOTHING;
     const own = decode(identity, bytes.subarray(RECORD_BYTES));
     return own === null ? heard : { ...heard, own };
@@ -186,6 +187,9 @@ async function read(
 
 /** Returns null for a missing or torn record. */
 function decode(identity: LogIdentity, bytes: Buffer): HeardCommit | null {
+  if (crc32(bytes, 0, CRC_AT) !== bytes.readUInt32BE(CRC_AT)) {
+    return null;
+  }
   const entryTerm = readUint64(bytes, 48);
   const commit = { index: readUint64(bytes, 32), term: readUint64(bytes, 40) };
   const heard = entryTerm === 0 ? commit : { ...commit, entryTerm };

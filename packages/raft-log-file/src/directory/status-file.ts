@@ -13,6 +13,7 @@ import {
 import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
 import { semaphoreOf } from "../fs/semaphore.ts";
 import { statusPath } from "./log-directory.ts";
+import { SalvagedFile } from "../fs/salvaged-file.ts";
 
 interface StatusChange {
   readonly change: (status: Status) => Status;
@@ -166,7 +167,8 @@ export function readStatus(fileSystem: FileSystem, path: string): Promise<Status
   return withFile(fileSystem, path, (file) => readNewest(file, path));
 }
 
-async function readNewest(file: StoredFile, path: string): Promise<StatusSlot> {
+async function readNewest(stored: StoredFile, path: string): Promise<StatusSlot> {
+  const file = new SalvagedFile(stored);
   const bytes = Buffer.alloc(2 * SLOT_BYTES);
   await readInto(file, bytes, 0, bytes.length, 0);
   const first = decodeSlot(bytes, 0, path);
@@ -175,7 +177,10 @@ async function readNewest(file: StoredFile, path: string): Promise<StatusSlot> {
   const slot = best ? second : first;
   if (slot === null) {
     const reason = "both slots of the status file are corrupt";
-    throw new LogError({ code: "DT_LOG_CORRUPT", file: path, offset: 0, index: 0, reason });
+    throw (
+      file.loss?.error ??
+      new LogError({ code: "DT_LOG_CORRUPT", file: path, offset: 0, index: 0, reason })
+    );
   }
   return slot;
 }

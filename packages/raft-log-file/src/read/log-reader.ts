@@ -8,6 +8,7 @@ import {
   storedBytes,
   type EntryBatch,
 } from "@dt/raft";
+import { isUnreadable } from "@dt/raft/internal";
 import { readInto } from "../fs/file-io.ts";
 import { LogError } from "../log-error.ts";
 import { corrupt, reindex } from "../recover/recover-segment.ts";
@@ -17,6 +18,7 @@ import type { IndexPoint } from "../segment/segment-index.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
 import type { FileCache } from "./file-cache.ts";
 import { locate, pack } from "./record-walk.ts";
+import { SalvagedFile } from "../fs/salvaged-file.ts";
 
 /**
  * The most that one `read` loads, except for a single larger record. Verifying more would block the
@@ -125,14 +127,25 @@ export class LogReader {
     if (point === undefined) {
       return null;
     }
-    const { buf, memory } = await this.#load(segment, point, firstIndex, lastIndex, maxBytes);
+    const { buf, memory, error } = await this.#load(
+      segment,
+      point,
+      firstIndex,
+      lastIndex,
+      maxBytes,
+    );
     const found = locate(buf, point, firstIndex);
-    if (found === null) {
-      return null;
+    if (found !== null) {
+      const end = pack(buf, found.at, lastIndex - firstIndex + 1, maxBytes);
+      const run = scanRecords(buf, found.at, end, firstIndex - 1, 0, found.prevChain, memory);
+      if (run.fault === null && run.batches.length > 0) {
+        return run.batches;
+      }
     }
-    const end = pack(buf, found.at, lastIndex - firstIndex + 1, maxBytes);
-    const run = scanRecords(buf, found.at, end, firstIndex - 1, 0, found.prevChain, memory);
-    return run.fault === null && run.batches.length > 0 ? run.batches : null;
+    if (error !== undefined) {
+      throw error;
+    }
+    return null;
   }
 
   /** Loads the data from an index point to the end of the requested range, including the whole first entry. */
@@ -142,7 +155,11 @@ export class LogReader {
     firstIndex: number,
     lastIndex: number,
     maxBytes: number,
-  ): Promise<{ readonly buf: Buffer; readonly memory?: BatchMemory }> {
+  ): Promise<{
+    readonly buf: Buffer;
+    readonly memory?: BatchMemory;
+    readonly error?: Error | undefined;
+  }> {
     const { index, endOffset } = segment;
     const firstEnd = index.after(firstIndex)?.offset ?? endOffset;
     const lastEnd = index.after(lastIndex)?.offset ?? endOffset;
@@ -153,7 +170,8 @@ export class LogReader {
     if (first !== undefined && first.position === point.offset && first.bytes.length === bytes) {
       return Promise.resolve({ buf: first.bytes });
     }
-    return this.#files.with(segment.path, async (file) => {
+    return this.#files.with(segment.path, async (stored) => {
+      const file = new SalvagedFile(stored);
       const memory = BatchMemory.take(bytes);
       const { buf } = memory;
       let end = await readInto(file, buf, 0, bytes, point.offset);
@@ -161,7 +179,7 @@ export class LogReader {
         buf.set(piece.bytes, piece.position - point.offset);
         end = Math.max(end, piece.position - point.offset + piece.bytes.length);
       }
-      return { buf: buf.subarray(0, end), memory };
+      return { buf: buf.subarray(0, end), memory, error: file.loss?.error };
     });
   }
 
@@ -178,13 +196,13 @@ export class LogReader {
     if (this.#segments.holding(index) !== segment) {
       return this.#notFound(index);
     }
-    if (error instanceof LogError && error.code === "DT_LOG_CORRUPT") {
+    if (error instanceof LogError ? error.code === "DT_LOG_CORRUPT" : isUnreadable(error)) {
       this.#onDamaged(segment);
     }
     return error instanceof LogError
       ? error
       : new LogError(
-          { code: "DT_LOG_IO", file: segment.path, operation: "read" },
+          { code: "DT_LOG_IO", file: segment.path, operation: "read", index },
           { cause: error },
         );
   }

@@ -1,3 +1,4 @@
+import { isUnreadable } from "@dt/raft/internal";
 import type { DamagedRange } from "@dt/raft";
 import type { TailPiece } from "../append/segment-tail.ts";
 import {
@@ -10,6 +11,7 @@ import type { FileSystem, ReadableFile, StoredFile } from "../fs/file-system.ts"
 import type { LogParts } from "../log-parts.ts";
 import { scanThrough } from "../recover/damage.ts";
 import { Segment } from "../segment/segment.ts";
+import { SalvagedFile } from "../fs/salvaged-file.ts";
 
 /** Each report passes through several generators, which costs more than checking a small flush. */
 const REPORT_BYTES = 64 << 10;
@@ -25,8 +27,9 @@ export async function* scrubSegment(
   const { path, header, seed, nextIndex: index, lastChain: chain, endOffset } = segment;
   const pieces = writer.tailOf(segment, 0, endOffset);
   const scanned = new Segment(path, header, seed);
-  const file = await fileSystem.open(path, "read");
+  let file: StoredFile | undefined;
   try {
+    file = await fileSystem.open(path, "read");
     await restoreHeader(fileSystem, file, segment, isLive, onRepaired);
     const whole = withTail(file, endOffset, pieces);
     let unreported = 0;
@@ -50,8 +53,14 @@ export async function* scrubSegment(
       }
     }
     yield unreported;
+  } catch (error) {
+    if (!isUnreadable(error) || index === header.firstIndex) {
+      throw error;
+    }
+    const where = { file: path, offset: 0, reason: "the file cannot be read", cause: error };
+    yield { ...header, lastIndex: index - 1, chain, ...where };
   } finally {
-    await file.close();
+    await file?.close();
   }
 }
 
@@ -64,14 +73,14 @@ async function restoreHeader(
   onRepaired?: (file: string) => void,
 ): Promise<void> {
   const [found, wanted] = [Buffer.alloc(SEGMENT_HEADER_BYTES), Buffer.alloc(SEGMENT_HEADER_BYTES)];
-  await readInto(file, found, 0, found.length, 0);
+  await readInto(new SalvagedFile(file), found, 0, found.length, 0);
   // The seed differs for a segment of an earlier format.
   if (encodeSegmentHeader(segment.header, wanted, 0) !== segment.seed || found.equals(wanted)) {
     return;
   }
   const restore = async (to: StoredFile): Promise<void> => {
     // A truncation gives the name to another file before the list changes. That file has an intact header.
-    await readInto(to, found, 0, found.length, 0);
+    await readInto(new SalvagedFile(to), found, 0, found.length, 0);
     if (isLive() && !hasHeaderChecksum(found)) {
       await writeFrom(to, wanted, 0, wanted.length, 0);
       await syncFile(to);

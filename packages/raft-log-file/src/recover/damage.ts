@@ -3,6 +3,7 @@ import type { ReadableFile } from "../fs/file-system.ts";
 import type { Segment } from "../segment/segment.ts";
 import { type ScannedFlush, SegmentScanner } from "./segment-scanner.ts";
 import { examineTail, type Tail } from "./tail.ts";
+import { SalvagedFile } from "../fs/salvaged-file.ts";
 
 /** Unreadable entries of one segment, between two points at which the chain is known. */
 export interface DamageSite extends DamagedRange {
@@ -37,10 +38,11 @@ export interface SegmentLimit {
  * or not. The caller must apply each stretch to `segment` before requesting the next.
  */
 export async function* scanThrough(
-  file: ReadableFile,
+  stored: ReadableFile,
   segment: Segment,
   limit: SegmentLimit | null,
 ): AsyncGenerator<Stretch, ScanEnd> {
+  const file = new SalvagedFile(stored);
   const fileBytes = await file.size();
   const scanner = new SegmentScanner(file, fileBytes, segment);
   const end = limit?.index ?? Infinity;
@@ -59,16 +61,26 @@ export async function* scanThrough(
     const until = segment.header.isRecycled ? (stop?.flushEnd ?? fileBytes) : fileBytes;
     const tail = await examineTail(file, fileBytes, segment, offset, until);
     const later = segment.header.isSynced || limit !== null ? tail.laterFrame : null;
+    const cause = file.loss?.error;
     if (later !== null && later.firstIndex < end) {
       scanner.seek(later);
       const missing = stop?.missing ?? "length";
       const reason = `invalid ${missing} before a later flush at offset ${later.offset}`;
-      const resumed = { offset, endOffset: later.offset, isEmpty: false, reason };
+      const resumed = { offset, endOffset: later.offset, isEmpty: false, reason, cause };
       yield gapTo(segment, later.firstIndex, later.prevChain, resumed);
     } else if (limit !== null) {
       const reason = `invalid ${stop?.missing ?? "length"}, although the log continues at index ${end}`;
       const isEmpty = tail.endOffset === offset;
-      yield gapTo(segment, end, limit.chain, { offset, endOffset: fileBytes, isEmpty, reason });
+      yield gapTo(segment, end, limit.chain, {
+        offset,
+        endOffset: fileBytes,
+        isEmpty,
+        reason,
+        cause,
+      });
+    } else if (file.loss !== null && file.loss.end > offset) {
+      // A bad sector may hide acknowledged flushes, so it must not pass for a torn one.
+      throw file.loss.error;
     } else {
       return { fileBytes, tail };
     }
@@ -80,7 +92,7 @@ function gapTo(
   segment: Segment,
   nextIndex: number,
   chain: number,
-  where: Pick<DamageSite, "offset" | "endOffset" | "isEmpty" | "reason">,
+  where: Pick<DamageSite, "offset" | "endOffset" | "isEmpty" | "reason" | "cause">,
 ): Stretch {
   const { path: file, nextIndex: firstIndex, lastTerm: prevTerm, lastChain: prevChain } = segment;
   const range = { firstIndex, lastIndex: nextIndex - 1, prevTerm, prevChain, chain, file };

@@ -9,6 +9,8 @@ import { FRAME_BYTES, writeFrame } from "../format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { newSegment, Segment } from "../segment/segment.ts";
 import { type DamageSite, scanThrough, type SegmentLimit } from "./damage.ts";
+import { SalvagedFile } from "../fs/salvaged-file.ts";
+import { corrupt } from "./recover-segment.ts";
 
 const CHUNK_BYTES = 1 << 20;
 
@@ -70,7 +72,11 @@ export async function rebuildSegment(
 }
 
 function fillerOf(gaps: readonly FilledGap[], gap: DamageSite): readonly EntryBatch[] | undefined {
-  return gaps.find(({ site }) => site.firstIndex === gap.firstIndex)?.batches;
+  const known = gaps.find(({ site }) => site.firstIndex === gap.firstIndex);
+  if (gap.lastIndex >= gap.firstIndex && known?.site.lastIndex !== gap.lastIndex) {
+    throw corrupt(gap.file, gap.offset, gap.firstIndex, "the damage changed during its repair");
+  }
+  return known?.batches;
 }
 
 /** Returns the entries after the end of the file's data, which only the durable mark accounts for. */
@@ -94,9 +100,10 @@ export async function keepBroken(
   const path = join(dirname(file), name);
   await removeIfThere(fileSystem, path);
   await createSynced(fileSystem, path, async (to) => {
+    const salvaged = new SalvagedFile(from);
     const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
     for (let at = offset; at < endOffset; at += CHUNK_BYTES) {
-      const bytes = await readInto(from, chunk, 0, Math.min(CHUNK_BYTES, endOffset - at), at);
+      const bytes = await readInto(salvaged, chunk, 0, Math.min(CHUNK_BYTES, endOffset - at), at);
       await writeFrom(to, chunk, 0, bytes, at - offset);
     }
   });

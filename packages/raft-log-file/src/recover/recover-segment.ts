@@ -8,6 +8,7 @@ import { Segment, segmentName } from "../segment/segment.ts";
 import { SegmentIndex } from "../segment/segment-index.ts";
 import { type DamageSite, scanThrough, type Stretch } from "./damage.ts";
 import { type ScannedFlush, SegmentScanner } from "./segment-scanner.ts";
+import { SalvagedFile } from "../fs/salvaged-file.ts";
 
 /** The result of scanning the last segment. */
 export interface RecoveredEnd {
@@ -72,7 +73,7 @@ export async function useHint(
     return false;
   }
   const buf = Buffer.allocUnsafeSlow(Math.max(0, hint.endOffset - point.offset));
-  const read = await readInto(file, buf, 0, buf.length, point.offset);
+  const read = await readInto(new SalvagedFile(file), buf, 0, buf.length, point.offset);
   const bytes = buf.subarray(0, read);
   const count = limit - point.index;
   if (locate(bytes, point, limit - 1) === null) {

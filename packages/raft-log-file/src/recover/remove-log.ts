@@ -22,6 +22,8 @@ export interface KnownOfLog {
   readonly isComplete: boolean;
   /** The end of a log that was open. Gaps before it do not make it unknown. */
   readonly end?: RemovedEnd | undefined;
+  /** See `RaftLog.remove`. */
+  readonly leaderEnd?: RemovedEnd | undefined;
 }
 
 /**
@@ -34,7 +36,7 @@ export async function removeLog(
   directory: string,
   identity: LogIdentity,
   options: ResolvedFileLogOptions,
-  { isOnly, isComplete, end: knownEnd }: KnownOfLog,
+  { isOnly, isComplete, end: knownEnd, leaderEnd }: KnownOfLog,
 ): Promise<void> {
   const status = await openStatus(fileSystem, statusPath(directory), identity);
   if (status === null) {
@@ -51,7 +53,7 @@ export async function removeLog(
       await status.change((before) => ({
         ...before,
         ...removed,
-        removedEnd: isOnly ? INITIAL_STATUS.removedEnd : endAfter(before, end),
+        removedEnd: isOnly ? INITIAL_STATUS.removedEnd : endAfter(before, end, leaderEnd),
       }));
     }
     await ensureDirectory(fileSystem, segmentsPath(directory));
@@ -61,9 +63,14 @@ export async function removeLog(
   }
 }
 
-/** If the end is unknown, only an entry of a later term proves that another log has all of this log's entries. */
-function endAfter({ removedEnd, hardState }: Status, end: RemovedEnd | null): RemovedEnd {
-  return laterEnd(removedEnd, end ?? { index: 0, term: hardState.term + 1 });
+/** If the end is unknown, only a current leader's end or an entry of a later term proves that another log has all of this log's entries. */
+function endAfter(
+  { removedEnd, hardState }: Status,
+  end: RemovedEnd | null,
+  leaderEnd?: RemovedEnd,
+): RemovedEnd {
+  const bound = leaderEnd !== undefined && leaderEnd.term >= hardState.term ? leaderEnd : null;
+  return laterEnd(removedEnd, end ?? bound ?? { index: 0, term: hardState.term + 1 });
 }
 
 /** A group without a status was never open, unless it has entries or snapshots. */

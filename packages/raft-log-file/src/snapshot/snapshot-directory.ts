@@ -1,6 +1,7 @@
 import { basename, join } from "node:path";
 import { errorCodeOf, unlessMissing } from "@dt/codec/internal";
 import type { SnapshotMeta } from "@dt/raft";
+import { isUnreadable } from "@dt/raft/internal";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
 import { blockSeed, dataFileBytes } from "../format/snapshot-block.ts";
 import { decodeSnapshotMeta } from "../format/snapshot-meta.ts";
@@ -44,7 +45,7 @@ export function dataPath(path: string): string {
 export interface SnapshotListing {
   /** Newest first, by index and then by generation. Includes duplicates of an id. */
   readonly finished: readonly StoredSnapshot[];
-  /** Paths with an invalid `meta` file or the wrong size. They are kept until a newer snapshot is finished. */
+  /** Paths with an invalid or unreadable `meta` file or the wrong size. They are kept until a newer snapshot is finished. */
   readonly damaged: readonly string[];
   /** Paths of snapshots that were incomplete or being removed. */
   readonly leftovers: readonly string[];
@@ -82,7 +83,9 @@ export async function listSnapshots(
       leftovers.push(path);
       continue;
     }
-    const stored = await readStored(fileSystem, path, identity);
+    const stored = await readStored(fileSystem, path, identity).catch((error: Error) =>
+      isUnreadable(error) ? null : Promise.reject(error),
+    );
     if (stored === null) {
       damaged.push(path);
     } else {

@@ -1,5 +1,5 @@
 import { errorCodeOf } from "@dt/codec/internal";
-import type { DamagedRange, LogState } from "../core/log/log-state.ts";
+import type { DamagedRange, LogState, RemovedEnd } from "../core/log/log-state.ts";
 import type { Write } from "../core/output.ts";
 import type { EntryBatch } from "../entry/entry-batch.ts";
 
@@ -27,6 +27,19 @@ const CORRUPT_CODE = "DT_LOG_CORRUPT";
 
 export function isCorrupt(error: unknown): boolean {
   return errorCodeOf(error) === CORRUPT_CODE;
+}
+
+/** Whether the disk has reported damage. ext4 and XFS report a bad checksum as EBADMSG, and a bad structure as EUCLEAN. */
+export function isUnreadable(error: unknown): boolean {
+  const { errno, cause } = (error ?? {}) as NodeJS.ErrnoException;
+  // Node has no names for those two.
+  const isReported = errorCodeOf(error) === "EIO" || errno === -74 || errno === -117;
+  return isReported || (cause !== undefined && isUnreadable(cause));
+}
+
+/** Whether stored data is corrupt or unreadable. An error such as EMFILE or EACCES says nothing about the data. */
+export function isDamage(error: unknown): boolean {
+  return isCorrupt(error) || isUnreadable(error);
 }
 
 export function isNoSpace(error: Error): boolean {
@@ -146,8 +159,11 @@ export interface RaftLog {
    * several removals, the end that `laterEnd` selects. With `isOnly`, no other member hosts the group, so the
    * end is not kept. A crash leaves the log either unchanged or empty. Idempotent. If a log does not
    * implement it, `RaftServer.removeGroup` leaves the deletion to the application.
+   *
+   * `leaderEnd` is the end of a leader's log after this log's last write. A log that cannot read its own end may keep that one,
+   * unless its stored term is higher.
    */
-  remove?(isOnly?: boolean): Promise<void>;
+  remove?(isOnly?: boolean, leaderEnd?: RemovedEnd): Promise<void>;
 }
 
 /** @deprecated No group writes bundles. Every entry goes through its group's `RaftLog`. */

@@ -57,6 +57,8 @@ export interface BaseGroupConfig<R> extends GroupHooks {
   readonly firstLeader?: NodeId | undefined;
   /** See `ServedGroup.firstTerm`. @internal */
   readonly firstTerm?: number | undefined;
+  /** See `ServedGroup.rebuildPeers`. @internal */
+  readonly rebuildPeers?: ((error: unknown) => readonly Member[] | null) | undefined;
   /** See `ServedGroup.assumedLevel`. */
   readonly assumedLevel?: number | undefined;
   /** See `CoreConfig.clusterLevel`. @internal */

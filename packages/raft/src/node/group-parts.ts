@@ -3,7 +3,7 @@ import { type Input, InputKind } from "../core/input.ts";
 import type { NodeId } from "../core/message.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import { RaftError } from "../errors.ts";
-import type { RaftLog } from "../log/raft-log.ts";
+import { isCorrupt, type RaftLog } from "../log/raft-log.ts";
 import { PendingAdminRequests } from "./admin/pending-admin-requests.ts";
 import { ApplyStage } from "./pipeline/apply-stage.ts";
 import { Inbox } from "./pipeline/inbox.ts";
@@ -85,6 +85,7 @@ export interface GroupPartsEvents {
   /** A fatal error occurred, and the group must stop. */
   readonly onFailed: (error: RaftError) => void;
   readonly onFaulty: () => void;
+  onUnreadable(error: unknown, index: number): void;
   onNoSpace(): void;
   /** Requests the next tick instead of a later one. */
   onHurry(): void;
@@ -218,7 +219,11 @@ export function makeGroupParts<R>(
     disk,
     onInput,
     onUnreachable,
-    onDamaged: onLogFailed,
+    // An I/O error may pass, so it stops the group only if no snapshot can replace the entry.
+    onDamaged: (error, index) =>
+      isCorrupt(error) || index > core.appliedIndex
+        ? onLogFailed(error)
+        : events.onUnreadable(error, index),
   });
   let witnessClient: WitnessClient | undefined;
   const witnesses = (): WitnessClient =>

@@ -156,6 +156,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.#parts = makeGroupParts(config, deps, core, opened, this.#fibers, {
       onFailed: (error) => this.#fail(error),
       onFaulty: () => this.#repairs().start(),
+      onUnreadable: (error, index) => this.#repairs().onReportedFailure(error, index),
       onNoSpace: () => this.#loop.onNoSpace(),
       onHurry: () => this.#ticks.hurry(),
     });
@@ -195,8 +196,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /** Declares that the host reopens this replica after `onFailed`, so that a repair may stop it. @internal */
-  allowRestarts(): void {
-    this.#parts.integrity.isReopened = true;
+  allowRestarts(isAllowed: () => boolean = () => true): void {
+    this.#parts.integrity.isReopened = isAllowed;
   }
 
   /** DT_RAFT_INCOMPLETE if this replica lacks retained entries, and otherwise null. @internal */
@@ -635,27 +636,26 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /** Called by the transport; see `TransportReceiver`. */
   onMessage(message: Message): void {
-    this.#loop.onMessage(message);
+    if (this.#repair?.ignores(message) !== true) {
+      this.#loop.onMessage(message);
+    }
   }
 
   onFetch(request: EntryRequest): Promise<EntryResponse> {
-    return serveFetch(this.#config.log, this.#parts.core.lastIndex, request, (error) => {
-      // The response reports the failure.
-      this.#repairs()
-        .readAfterFailure(error, request.firstIndex, request.firstIndex, 1)
-        .catch(() => {});
-    });
+    return serveFetch(this.#config.log, this.#parts.core.lastIndex, request, (error) =>
+      this.#repairs().onReportedFailure(error, request.firstIndex),
+    );
   }
 
   /** @internal */
   onInspect(request: InspectRequest): Promise<InspectReply> {
-    const { rebuildId, lastIndex = Infinity } = request;
+    const { rebuildId, lastIndex } = request;
     const responding = this.#parts.inspector.respond(request);
     return rebuildId === undefined
       ? responding
       : responding.then(async (reply) => ({
           ...reply,
-          mayRebuild: await this.#repairs().permitsRebuild(rebuildId, lastIndex),
+          ...(await this.#repairs().permitRebuild(rebuildId, lastIndex)),
         }));
   }
 

@@ -311,6 +311,7 @@ export class RaftServer {
         witness: served.witness,
         storeRun: this.#storeRun(),
         firstLeader: served.firstLeader,
+        rebuildPeers: served.rebuildPeers,
         firstTerm: served.firstTerm,
         assumedLevel: served.assumedLevel,
         options,

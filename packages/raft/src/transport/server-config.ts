@@ -59,6 +59,12 @@ export interface ServedGroup<R> extends GroupHooks {
   readonly assumedLevel?: number | undefined;
   /** The lowest term of a replica without entries. A group that replaces a lost one starts a new history with it. @internal */
   readonly firstTerm?: number | undefined;
+  /**
+   * Called if the log is too damaged to open. Returns the nodes that may lead the group, or null to keep the log. If the leader
+   * permits it, the log is emptied, and `addGroup` rejects with DT_RAFT_INCOMPLETE. Add the group again then.
+   * @internal
+   */
+  readonly rebuildPeers?: (error: unknown) => readonly Member[] | null;
   /** Called before a client's change of the members starts. The result receives the work. @internal */
   readonly onMemberChange?: MemberChangeHook | undefined;
   /** Called once if the group stops because its log or state machine failed. */

@@ -68,7 +68,7 @@ test("S20 groups whose log is the data keep all that is retained on every member
   expect(cutLogs).toBeGreaterThan(seeds.length);
 }, 0);
 
-test("S20 groups with corrupt snapshots rebuild members, keep all that is retained, and settle", async () => {
+test("S20 groups with corrupt snapshots delete no log, keep all that is retained, and settle", async () => {
   let rebuilds = 0;
   // In seeds 21, 38 and 96, no voter has a snapshot before the retained entries while a member needs one.
   for (const seed of [21, 38, 96, ...Array.from({ length: 20 }, (_, i) => i + 1)]) {
@@ -81,7 +81,7 @@ test("S20 groups with corrupt snapshots rebuild members, keep all that is retain
     await expect(groups.play(), `seed ${seed}`).resolves.toBeUndefined();
     rebuilds += groups.rebuilds;
   }
-  expect(rebuilds).toBeGreaterThan(0);
+  expect(rebuilds).toBe(0);
 }, 0);
 
 test("groups under random faults respond correctly to every call and recover", async () => {

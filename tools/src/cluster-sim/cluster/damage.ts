@@ -5,7 +5,7 @@ import { inject } from "./faults.ts";
 import { groupsOn } from "./groups.ts";
 import { DATA_DIR } from "./machine.ts";
 
-/** Corrupts a value in a log or a snapshot, or makes it unreadable. Two other replicas are intact, so nothing may be lost. */
+/** Corrupts a value or the header of a log or a snapshot, or makes it unreadable. Two other replicas are intact, so nothing may be lost. */
 export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: boolean): void {
   const files = groupsOn(cluster.machines)
     .flatMap(({ voters, replicas }) => (voters.length < 3 ? [] : replicas))
@@ -20,12 +20,15 @@ export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: bo
   }
   const { machine, path, file } = random.pick(files);
   const content = Buffer.from(file.content());
-  const position = content.indexOf(MARK, random.int(0, content.lastIndexOf(MARK)));
+  const valueAt = content.indexOf(MARK, random.int(0, content.lastIndexOf(MARK)));
+  // A node that has joined may know the members of the config group only from that log.
+  const isConfig = path.startsWith(`${DATA_DIR}/1/`);
+  const position = !isConfig && cluster.world.random("header").chance(0.3) ? 0 : valueAt;
   cluster.world.tell(
     `fault: ${isUnreadable ? "bad-sector" : "corruption"} of ${machine.name} at byte ${position} of ${path}`,
   );
   // A node that finds corruption in the config group exits, and repairs it at the next start.
-  machine.mayExitUntilMs = path.startsWith(`${DATA_DIR}/1/`) ? Infinity : machine.mayExitUntilMs;
+  machine.mayExitUntilMs = isConfig ? Infinity : machine.mayExitUntilMs;
   if (isUnreadable) {
     machine.disk.badSectors.set(file.number, position);
   } else {

@@ -19,6 +19,8 @@ export class Disk {
   stallMs = 0;
   /** By inode number, the position of a sector that fails reads until it is written. */
   readonly badSectors: Map<bigint, number> = new Map();
+  /** The code with which all reads of a file fail, or null. */
+  readErrorOf: (file: DiskInode) => string | null = () => null;
   readonly #world: World;
   readonly #random: SimRandom;
   readonly #syncMs: number;
@@ -113,6 +115,10 @@ export class Disk {
   }
 
   read(file: DiskInode, into: Uint8Array, position: number): number {
+    const code = this.readErrorOf(file);
+    if (code !== null) {
+      raise(code, "read");
+    }
     if (this.#hasBadSector(file, position, into.length)) {
       this.#world.tellOnce("a read of the bad sector fails");
       raise("EIO", "read");

@@ -28,14 +28,6 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     seed: 3,
   },
   {
-    id: "unreadable-sector-stalls-consumers",
-    failure:
-      /a new consumer cannot read|skipped \d+ messages|never finished|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
-    story: /a read of the bad sector fails/u,
-    focus: ["messages", "bad-sector", "balance"],
-    seed: 2,
-  },
-  {
     id: "job-discarded-without-running",
     failure:
       /^jobs: (one-attempt job \S+ was acknowledged but never finished(; )?)+(and \d+ more)?$/u,

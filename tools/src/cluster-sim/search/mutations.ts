@@ -73,6 +73,15 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 2,
   },
   {
+    id: "unreadable-sector-stalls-consumers",
+    patches: [{ file: "raft/log/raft-log.js", find: '=== "EIO"', replace: "=== null" }],
+    failure:
+      /a new consumer cannot read|skipped \d+ messages|never finished|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
+    story: /a read of the bad sector fails/u,
+    focus: ["messages", "bad-sector", "balance"],
+    seed: 2,
+  },
+  {
     id: "power-loss-removes-a-restore",
     patches: [
       {

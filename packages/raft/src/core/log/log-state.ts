@@ -35,6 +35,8 @@ export interface DamagedRange {
   readonly file: string;
   readonly offset: number;
   readonly reason: string;
+  /** The I/O error, if a part of the file is unreadable. @internal */
+  readonly cause?: unknown;
 }
 
 /**

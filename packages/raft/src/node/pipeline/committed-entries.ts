@@ -12,7 +12,7 @@ import {
 } from "../../entry/record.ts";
 import { readSessionPrefix, SESSION_PREFIX_BYTES } from "../../entry/session-prefix.ts";
 import { checker, RaftError } from "../../errors.ts";
-import { isCompacted, isCorrupt, type RaftLog } from "../../log/raft-log.ts";
+import { isCompacted, isDamage, type RaftLog } from "../../log/raft-log.ts";
 
 /** A committed state machine entry. */
 export interface GroupEntry {
@@ -106,7 +106,7 @@ export async function readBatches(
   try {
     return new ReadBatches(await log.read(firstIndex, lastIndex, maxBytes), firstIndex);
   } catch (error) {
-    if (isCorrupt(error)) {
+    if (isDamage(error)) {
       return new ReadBatches(
         await onUnreadable(error, firstIndex, lastIndex, maxBytes),
         firstIndex,

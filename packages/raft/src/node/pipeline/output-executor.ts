@@ -3,7 +3,7 @@ import { InputKind, type Input } from "../../core/input.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import type { LogReadRequest, Output } from "../../core/output.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
-import { isCorrupt } from "../../log/raft-log.ts";
+import { isDamage } from "../../log/raft-log.ts";
 import type { DiskHandover } from "../disk/disk-handover.ts";
 import type { GroupAvailability } from "../group-availability.ts";
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
@@ -22,8 +22,8 @@ export interface OutputTargets {
   /** Feeds results back to the core. */
   readonly onInput: (input: Input) => void;
   readonly onUnreachable: (peer: NodeId) => void;
-  /** A log entry is corrupt. It can be repaired only when the group is reopened. */
-  readonly onDamaged: (error: unknown) => void;
+  /** A log entry is corrupt or unreadable. The read began at `index`. */
+  readonly onDamaged: (error: unknown, index: number) => void;
 }
 
 /** Executes the core's output: disk writes, messages, log reads and read grants. */
@@ -110,8 +110,8 @@ export class OutputExecutor {
         const facts = { groupId: config.groupId, peer: to, firstIndex, err: error };
         deps.logger.error(facts, "failed to read the log for a follower");
         onInput({ kind: InputKind.logRead, to, firstIndex, batches: [] });
-        if (isCorrupt(error)) {
-          onDamaged(error);
+        if (isDamage(error)) {
+          onDamaged(error, firstIndex);
         }
       },
     );

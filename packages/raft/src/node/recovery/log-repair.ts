@@ -312,3 +312,12 @@ export class LogRepair<R> implements TransportReceiver {
 export function isUnrepairable(error: unknown): boolean {
   return error instanceof RaftError && error.code === "DT_RAFT_LOG_DAMAGED";
 }
+
+/** True if the log is unrepairable, but another member has a snapshot in place of the missing entries. */
+export function isCompactedElsewhere(error: unknown): boolean {
+  const fault = error instanceof RaftError ? error.fault : null;
+  return (
+    fault?.code === "DT_RAFT_LOG_DAMAGED" &&
+    fault.answers.some((each) => each.endsWith("compacted"))
+  );
+}

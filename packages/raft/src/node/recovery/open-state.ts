@@ -12,15 +12,16 @@ import {
   recordType,
   storedBytes,
 } from "../../entry/record.ts";
-import type { RaftLog } from "../../log/raft-log.ts";
+import { isDamage, type RaftLog } from "../../log/raft-log.ts";
 import { firstIntact, type SnapshotMeta } from "../../log/snapshot-store.ts";
 import { endsBefore, FIRST_INCARNATION, type LogState } from "../../core/log/log-state.ts";
 import { RaftError } from "../../errors.ts";
-import { isUnrepairable, LogRepair } from "./log-repair.ts";
+import { isCompactedElsewhere, isUnrepairable, LogRepair } from "./log-repair.ts";
 import type { LostEndLog } from "./lost-end.ts";
 import { asAsync } from "../state-machine.ts";
 import { DurableState } from "../store/durable-state.ts";
 import { recoverStore } from "../store/recover-store.ts";
+import { rebuildUnopened } from "./rebuild-unopened.ts";
 
 const READ_BYTES = 4 << 20;
 
@@ -145,7 +146,11 @@ export async function openLog<R>(
     // Close it so that the group's log can be opened again. Ignore a close error, because the open
     // error is more useful.
     await log.close().catch(() => {});
-    throw error;
+    if (config.rebuildPeers === undefined || !isDamage(error)) {
+      throw error;
+    }
+    await catalog?.open();
+    throw await rebuildUnopened(config, deps, catalog, error);
   });
   try {
     // Snapshots provide the membership if the log has lost it.
@@ -174,7 +179,10 @@ export async function openLog<R>(
         ? catalog && (await firstIntact(catalog.store, usable))
         : usable.find((base) => base === durable.loaded);
     return await new LogRepair(config, deps, state, bases).run(start?.index);
-  } catch (error) {
+  } catch (cause) {
+    const error = isCompactedElsewhere(cause)
+      ? await rebuildUnopened(config, deps, catalog, cause)
+      : cause;
     if (isUnrepairable(error) && deps.closing?.aborted === false) {
       const onFailed = (err: unknown): void =>
         deps.logger.error({ groupId, err }, "failed to close a corrupt log");

@@ -1,5 +1,5 @@
 import type { RaftCore } from "../../core/raft-core.ts";
-import type { DamagedRange } from "../../log/raft-log.ts";
+import { type DamagedRange, isUnreadable } from "../../log/raft-log.ts";
 import { isSnapshotDamaged, verifyContent } from "../../log/snapshot-store.ts";
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
 import type { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
@@ -44,7 +44,9 @@ export class ReplicaIntegrity {
   /** A corrupt snapshot was discarded, and no new one has replaced it. */
   needsSnapshot = false;
   /** The host reopens the replica after `onFailed`, so a repair may stop it. */
-  isReopened = false;
+  isReopened: (() => boolean) | null = null;
+  /** The snapshot whose last check ended with an I/O error. */
+  #suspectId = "";
 
   constructor(parts: IntegrityParts) {
     this.#parts = parts;
@@ -69,7 +71,7 @@ export class ReplicaIntegrity {
   }
 
   get isFaulty(): boolean {
-    return this.needsSnapshot || this.gaps.length > 0 || this.lack() !== Lack.nothing;
+    return this.needsSnapshot || this.gaps.length > 0 || this.lack() === Lack.entries;
   }
 
   get retainedIndex(): number {
@@ -117,20 +119,26 @@ export class ReplicaIntegrity {
         if (catalog?.all.includes(meta) === true) {
           await catalog.store.verifyMeta?.(meta.id);
           yield* verifyContent(catalog.store, meta);
+          this.#suspectId = this.#suspectId === meta.id ? "" : this.#suspectId;
         }
       } catch (error) {
         if (catalog?.all.includes(meta) !== true) {
           continue; // Retention has deleted it.
         }
-        // A cause is an I/O error, which may pass.
-        if (!isSnapshotDamaged(error) || (error as Error).cause !== undefined) {
+        // A cause is an I/O error, which may pass before the next scrub.
+        const isLasting = isUnreadable(error) && this.#suspectId === meta.id;
+        if (!isLasting && (!isSnapshotDamaged(error) || (error as Error).cause !== undefined)) {
+          this.#suspectId = meta.id;
           throw error;
         }
         catalog.discard(meta, error);
         this.needsSnapshot = true;
       }
     }
+    // A gap that is not found again was an I/O error that has passed. A log that opened with gaps has not indexed their entries.
+    const earlier = this.#parts.config.log.skippedDamage?.length === 0 ? this.#gaps : [];
     yield* this.scrubLog(1, Infinity);
+    this.#gaps = this.#gaps.filter((gap) => !earlier.includes(gap));
   }
 
   /** Corruption of an entry that is not applied yet is left to the apply stage, or to the next scrub. */

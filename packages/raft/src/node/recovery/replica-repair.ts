@@ -1,10 +1,10 @@
-import { isJoint } from "../../core/membership/membership.ts";
-import type { NodeId } from "../../core/message.ts";
+import { isJoint, isMemberOf } from "../../core/membership/membership.ts";
+import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { RaftError } from "../../errors.ts";
 import type { InspectReply } from "../../gen/raft.ts";
-import { type DamagedRange, isCorrupt } from "../../log/raft-log.ts";
+import { type DamagedRange, isDamage } from "../../log/raft-log.ts";
 import { drain } from "../../log/snapshot-store.ts";
 import { DONE } from "../admin/pending-admin-requests.ts";
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
@@ -17,6 +17,10 @@ import { Lack } from "./replica-integrity.ts";
 const MAX_PAUSE = 8;
 const SCRUB_LASTS = 30;
 const PERMISSION_LASTS = 5;
+/** A replica that does not open retries after a backoff, or after a restart of its process. */
+const UNOPENED_SCRUB_LASTS_MS = 600_000;
+/** How often the other voters are asked for their copies, within one election timeout. */
+const COPY_POLLS = 10;
 /** Below this feature level, a node may return to 0.4.0, which does not start with a reported gap that no member can fill. */
 const GAP_LEVEL = 5;
 
@@ -31,8 +35,8 @@ interface RepairActions {
  * Repairs what `ReplicaIntegrity` has found, by the first of these means that applies:
  *
  * 1. Another member has a corrupt range. The replica restarts, and `LogRepair` fetches it.
- * 2. The leader is complete. With its permission, the replica removes its log and catches up like a new member. It keeps its
- *    term, its vote and the end of the log: see `RaftLog.remove`.
+ * 2. The replica lacks entries that the leader has. With its permission, and once other voters store the rest, the replica
+ *    removes its log and catches up like a new member. It keeps its term, its vote and the end of the log: see `RaftLog.remove`.
  * 3. Otherwise the replica keeps running with all that it has.
  */
 export class ReplicaRepair<R> {
@@ -41,6 +45,7 @@ export class ReplicaRepair<R> {
   readonly #parts: GroupParts<R>;
   readonly #actions: RepairActions;
   #isRunning = false;
+  #isFrozen = false;
   #locating: Promise<void> | null = null;
   /** Set while no member that responds can help: the members that do not respond. */
   #silent: NodeId[] | null = null;
@@ -70,6 +75,16 @@ export class ReplicaRepair<R> {
     }
   }
 
+  /** A log that is about to be removed must stop growing, or the other voters may never have all of it. */
+  ignores({ kind }: Message): boolean {
+    return this.#isFrozen && kind === MessageKind.append;
+  }
+
+  /** Starts the repair after a failed read that the caller has reported. */
+  onReportedFailure(error: unknown, index: number): void {
+    this.readAfterFailure(error, index, index, 1).catch(() => {});
+  }
+
   /** Handles a failed read of the log. Resolves with the entries before the corruption, if there are any. */
   async readAfterFailure(
     error: unknown,
@@ -82,14 +97,14 @@ export class ReplicaRepair<R> {
     const { index = firstIndex, file } =
       (error as { fault?: { index?: number; file?: string } }).fault ?? {};
     const isKnown = (gap: DamagedRange): boolean => gap.file === file && gap.lastIndex >= index;
-    if (isCorrupt(error) && !integrity.gaps.some(isKnown)) {
+    if (isDamage(error) && !integrity.gaps.some(isKnown)) {
       await (this.#locating ??= drain(integrity.scrubLog(index, index)).finally(
         () => (this.#locating = null),
       ));
     }
     this.start();
     const gap = integrity.gaps.find((each) => each.lastIndex >= firstIndex);
-    if (isCorrupt(error) && gap !== undefined && gap.firstIndex > firstIndex) {
+    if (isDamage(error) && gap !== undefined && gap.firstIndex > firstIndex) {
       return this.#config.log.read(firstIndex, Math.min(lastIndex, gap.firstIndex - 1), maxBytes);
     }
     const isLost = firstIndex >= integrity.retainedIndex && integrity.lack() === Lack.entries;
@@ -127,19 +142,26 @@ export class ReplicaRepair<R> {
   /**
    * On the leader: whether a member whose log ends at `lastIndex` may remove it. The leader must have just read its own copy from
    * disk, and have those entries. All voters must have caught up, so only one at a time is without its log. Never rejects.
+   *
+   * A member whose log does not open has no `lastIndex`. It is of no use as it is, so it waits only for copies of the leader's log.
    */
-  async permitsRebuild(nodeId: NodeId, lastIndex: number): Promise<boolean> {
+  async permitRebuild(nodeId: NodeId, lastIndex?: number): Promise<Partial<InspectReply>> {
     const { core, inspector, integrity } = this.#parts;
     const { clock, logger } = this.#deps;
     const { groupId, options } = this.#config;
     const scrubbed = this.#scrubbed;
     const ageMs = clock.nowMs() - (scrubbed?.endMs ?? 0);
     if (core.role !== Role.leader || ageMs < 0) {
-      return false;
+      return { mayRebuild: false };
     }
-    const { configuration, commitIndex, term } = core;
-    const replies = await inspector.askAll({});
-    const isValid = scrubbed?.term === term && ageMs < SCRUB_LASTS * options.electionTimeoutMinMs;
+    const { configuration, commitIndex, term, lastIndex: endIndex } = core;
+    const isOpen = lastIndex !== undefined;
+    const replies = await inspector.askAll({}, () => isOpen);
+    const isEligible = isOpen
+      ? replies.get(nodeId)?.lack === Lack.entries
+      : isMemberOf(configuration, nodeId) && (await this.#awaitCopies(nodeId, () => endIndex));
+    const lastsMs = isOpen ? SCRUB_LASTS * options.electionTimeoutMinMs : UNOPENED_SCRUB_LASTS_MS;
+    const isValid = scrubbed?.term === term && ageMs < lastsMs;
     const isCaughtUp = ([id, reply]: [NodeId, InspectReply | null]): boolean => {
       // A member of 0.4.0 or earlier reports no index.
       const index = reply?.storedIndex ?? core.progress().find((p) => p.id === id)?.matchIndex;
@@ -152,7 +174,9 @@ export class ReplicaRepair<R> {
       core.configuration === configuration &&
       !isJoint(configuration) &&
       !integrity.isUndecided &&
-      (replies.get(nodeId)?.lack ?? Lack.nothing) > integrity.lack() &&
+      isEligible &&
+      integrity.lack() !== Lack.entries &&
+      (isOpen || !integrity.needsSnapshot) &&
       [...replies].every(isCaughtUp) &&
       clock.nowMs() >= this.#permittedUntilMs &&
       this.#scrubbed === scrubbed;
@@ -167,12 +191,33 @@ export class ReplicaRepair<R> {
         },
       );
     }
-    if (!isReady || !isValid || core.durableIndex < lastIndex) {
-      return false;
+    if (!isReady || !isValid || core.durableIndex < (lastIndex ?? endIndex)) {
+      return { mayRebuild: false };
     }
     this.#scrubbed = { term, index: core.lastIndex, endMs: -Infinity };
     this.#permittedUntilMs = clock.nowMs() + PERMISSION_LASTS * options.electionTimeoutMinMs;
-    return true;
+    return { mayRebuild: true, endIndex, endTerm: Math.max(0, core.termAt(endIndex)) };
+  }
+
+  /** Waits briefly until a majority of the replicas stores `index` without `nodeId`. Of two replicas, the other one must. */
+  async #awaitCopies(nodeId: NodeId, index: () => number): Promise<boolean> {
+    const { availability, core, inspector } = this.#parts;
+    const { clock } = this.#deps;
+    const { voters } = core.configuration;
+    const pauseMs = this.#config.options.electionTimeoutMinMs / COPY_POLLS;
+    const endMs = clock.nowMs() + COPY_POLLS * pauseMs;
+    while (availability.stopped === null && clock.nowMs() <= endMs) {
+      const replies = await inspector.askAll({}, (id) => id !== nodeId && voters.includes(id));
+      // A member of 0.4.0 or earlier reports no index.
+      const copies = [...replies.values()].filter(
+        (reply) => reply && (reply.storedIndex ?? Infinity) >= index(),
+      );
+      if (copies.length === replies.size || 2 * copies.length > voters.length) {
+        return true;
+      }
+      await new Promise<void>((end) => void clock.setTimer(clock.nowMs() + pauseMs, end));
+    }
+    return false;
   }
 
   /** Rejects a membership change that removes a replica which may have what a remaining one lacks. */
@@ -243,7 +288,9 @@ export class ReplicaRepair<R> {
   /** A replica cannot start on a full disk. */
   get #mayRestart(): boolean {
     const { isReopened, needsSnapshot } = this.#parts.integrity;
-    return isReopened && !needsSnapshot && this.#config.stateMachine.lacksSpace !== true;
+    return (
+      isReopened?.() === true && !needsSnapshot && this.#config.stateMachine.lacksSpace !== true
+    );
   }
 
   async #attempt(): Promise<void> {
@@ -252,7 +299,8 @@ export class ReplicaRepair<R> {
       return;
     }
     const lack = integrity.lack();
-    if (lack === Lack.nothing) {
+    if (lack !== Lack.entries) {
+      this.#silent = null;
       return;
     }
     const replies = [...(await inspector.askAll({}))];
@@ -262,17 +310,19 @@ export class ReplicaRepair<R> {
       .filter((other) => other.lack < lack)
       .toSorted((a, b) => a.lack - b.lack);
     const silent = replies.flatMap(([id, reply]) => (reply === null ? id : []));
-    this.#silent = better.length > 0 || lack !== Lack.entries ? null : silent;
+    this.#silent = better.length > 0 ? null : silent;
     const successor = better.find(({ id }) => core.configuration.voters.includes(id));
     const { id: rebuildId, lastIndex, leaderId, term } = core;
-    if (core.role === Role.leader && lack === Lack.entries && successor !== undefined) {
+    if (core.role === Role.leader && successor !== undefined) {
       await this.#actions.transferLeadership(successor.id);
     } else if (this.#mayRestart && better.some(({ id }) => id === leaderId)) {
       const reply = await inspector.ask(leaderId, { rebuildId, lastIndex });
-      if (reply?.mayRebuild === true && core.term === term && integrity.lack() !== Lack.nothing) {
-        const { groupId } = this.#config;
+      this.#isFrozen = reply?.mayRebuild === true;
+      const isCopied = this.#isFrozen && (await this.#awaitCopies(rebuildId, () => core.lastIndex));
+      this.#isFrozen = false;
+      if (isCopied && core.term === term && integrity.lack() === Lack.entries) {
         const reason = `data that node ${leaderId} has; it restarts to copy it`;
-        this.#actions.restart(new RaftError({ code: "DT_RAFT_INCOMPLETE", groupId, reason }), true);
+        this.#restart(reason, true);
       }
     }
   }
@@ -313,8 +363,14 @@ export class ReplicaRepair<R> {
       await this.#actions.transferLeadership(source);
     }
     const reason = `intact copies of corrupt entries; it restarts to fetch them from node ${source}`;
-    this.#actions.restart(new RaftError({ code: "DT_RAFT_INCOMPLETE", groupId, reason }), false);
+    this.#restart(reason, false);
     return true;
+  }
+
+  #restart(reason: string, removesData: boolean): void {
+    const fault = { code: "DT_RAFT_INCOMPLETE", groupId: this.#config.groupId, reason } as const;
+    const cause = this.#parts.integrity.gaps.find((gap) => gap.cause !== undefined)?.cause;
+    this.#actions.restart(new RaftError(fault, { cause }), removesData);
   }
 
   /** Returns a member that has all entries of a gap, or 0. */
