@@ -45,6 +45,11 @@ export class ExpectedLog {
     }
   }
 
+  /** Only the term and the vote remain. */
+  get isRemoved(): boolean {
+    return this.#slot?.status.isRemoved === true;
+  }
+
   /** A lower bound, or 0 if unknown. */
   get commitIndex(): number {
     return this.#slot?.status.hardState.commitIndex ?? 0;

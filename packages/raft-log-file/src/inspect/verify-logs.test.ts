@@ -67,6 +67,15 @@ describe("verifyLogs", () => {
     expect(disk.openFiles).toBe(0);
   });
 
+  test("compares the remaining copies after one was removed", async () => {
+    const { disk } = await cluster();
+    const log = openAt(disk, "/b", 3);
+    await log.close();
+    await log.remove();
+    const [found] = await verifyLogs(NODES, disk);
+    expect(found).toMatchObject({ equalEntries: 12, equalTo: 12, difference: null });
+  });
+
   test("compares up to the end of the shortest copy", async () => {
     const { disk, makers } = await cluster();
     await append(disk, "/b", makers.get("/b/3") as EntryMaker, 2, 100);

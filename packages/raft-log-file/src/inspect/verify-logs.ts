@@ -116,8 +116,8 @@ async function verifyGroup(
   let equalTo = 0;
   let equalEntries = 0;
   let difference: LogDifference | null = null;
-  // A corrupt replica drops out of the comparison, and the others continue.
-  let compared = cursors;
+  // A removed or corrupt replica drops out of the comparison, and the others continue.
+  let compared = cursors.filter((_, at) => expected[at]?.isRemoved !== true);
   while (difference === null && compared.length > 0) {
     const isAligned = await stepAll(compared, equalTo + 1);
     const [first, ...others] = compared;
