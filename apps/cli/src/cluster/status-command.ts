@@ -123,7 +123,10 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
     );
     if (holders.length > 0 || stdout.isTTY === true) {
       const rest = holders.length > 0 ? `, held back by ${holders.join(", ")}` : "";
-      await print(stdout, `feature level ${featureLevel.level}${rest}\n`);
+      await print(
+        stdout.isTTY === true ? stdout : stderr,
+        `feature level ${featureLevel.level}${rest}\n`,
+      );
     }
   }
   if (!isJson && scrubs.length > 0 && (stdout.isTTY === true || problems.length > 0)) {
