@@ -24,7 +24,8 @@ initialMembers: 3
 # to be deleted together.
 tls:
   # Enables TLS on all ports. The Secret needs tls.crt, tls.key and ca.crt, as cert-manager writes them.
-  # The certificate must cover *.NAME.NAMESPACE.svc and NAME-client.NAMESPACE.svc, and NAME-all.NAMESPACE.svc if clients use it.
+  # The certificate must cover *.NAME.NAMESPACE.svc and NAME-client.NAMESPACE.svc.
+  # Also cover NAME-all.NAMESPACE.svc, at which pods with empty volumes look for their cluster before they create one.
   secretName: ""
 
 auth:

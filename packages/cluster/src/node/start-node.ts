@@ -76,6 +76,7 @@ import type {
 } from "./node-options.ts";
 import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
 import { addReportService } from "./report-service.ts";
+import { StoredMembers } from "./stored-members.ts";
 
 /** How long startup waits for the groups to open before the node listens. */
 const OPENING_MS = 5000;
@@ -203,6 +204,7 @@ class NodeHost {
   readonly node: StartingNode;
   readonly #settings: Settings;
   readonly #space: DiskGuard;
+  readonly #storedMembers: StoredMembers;
   readonly #members = new MemberWatch();
   #reconciler: GroupReconciler | null = null;
   #scrubber: Scrubber | null = null;
@@ -252,6 +254,7 @@ class NodeHost {
     const denials = new DenialLog(loggerFor("audit"));
     addDigestService(raft.rpc.commands, raft);
     this.#settings = settings;
+    this.#storedMembers = new StoredMembers(directory, logger);
     this.#space = new DiskGuard(
       directory.path,
       raft,
@@ -298,6 +301,7 @@ class NodeHost {
     let onApplied = (): void => {};
     const onRecovery = logRecovery(logger, CONFIG_GROUP_ID);
     let log = directory.log(CONFIG_GROUP_ID, { ...storage, onRecovery });
+    const peers = [...members, ...(await this.#storedMembers.read())];
     const served: ServedGroup<KvResult> = {
       groupId: CONFIG_GROUP_ID,
       stateMachine,
@@ -308,7 +312,7 @@ class NodeHost {
       firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
       // A new cluster does not wait for initial members that have not started yet.
       assumedLevel: KNOWN_LEVEL,
-      rebuildPeers: (error) => (canRebuild(error, storage) ? members : null),
+      rebuildPeers: (error) => (canRebuild(error, storage) ? peers : null),
       onFailed,
       onLeading: (term) => leaderTasks.onLeading(term),
       onApplied: () => onApplied(),
@@ -374,8 +378,10 @@ class NodeHost {
     onApplied = () => {
       if (source.hasOtherNodes()) {
         reconciler.schedule();
+        this.#storedMembers.store(group.configuration);
       }
     };
+    this.#storedMembers.store(group.configuration);
     onChange(stateMachine.directory, ACL_ROOT, () => guard.renew());
     const underReplicated = (): UnderReplicatedGroup[] =>
       source.underReplicated((groupId) => raft.group(groupId)?.configuration.voters ?? []);
@@ -511,6 +517,7 @@ class NodeHost {
       await this.#reconciler?.settled();
       await this.#hosted?.close();
       await client.close();
+      await this.#storedMembers.written;
       await directory.close();
     }
   }

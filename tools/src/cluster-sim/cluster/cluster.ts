@@ -93,6 +93,7 @@ export class Cluster {
       },
       node: {
         ...(hasPods ? { id: "auto", rejoin: true } : { id: machine.nodeId }),
+        deleteMovedReplicas: true,
         zone: zones === 0 ? "" : this.zoneOf(machine),
       },
       advertise: { host: machine.name, port: PORT },

@@ -21,9 +21,8 @@ export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: bo
   const { machine, path, file } = random.pick(files);
   const content = Buffer.from(file.content());
   const valueAt = content.indexOf(MARK, random.int(0, content.lastIndexOf(MARK)));
-  // A node that has joined may know the members of the config group only from that log.
   const isConfig = path.startsWith(`${DATA_DIR}/1/`);
-  const position = !isConfig && cluster.world.random("header").chance(0.3) ? 0 : valueAt;
+  const position = cluster.world.random("header").chance(0.3) ? 0 : valueAt;
   cluster.world.tell(
     `fault: ${isUnreadable ? "bad-sector" : "corruption"} of ${machine.name} at byte ${position} of ${path}`,
   );

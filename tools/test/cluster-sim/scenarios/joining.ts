@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { GroupAdmin } from "@dt/cluster";
-import { RaftClient } from "@dt/raft";
+import { RaftAdmin, RaftClient } from "@dt/raft";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
+import { DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
 import { loseMachines } from "../../../src/cluster-sim/operator/recovery.ts";
 import { Disk } from "../../../src/cluster-sim/runtime/disk.ts";
 import { CUT } from "../../../src/cluster-sim/runtime/network.ts";
@@ -42,6 +43,23 @@ export const SCENARIOS: Scenarios = {
 
   async "initial members with empty volumes find their cluster through the seed"(world) {
     await loseInitialMembers(world, 3, true);
+  },
+
+  async "a node that has joined rebuilds its config group from a leader that has also joined"(
+    world,
+  ) {
+    const cluster = await startCluster(world, { hasPods: true, nodes: 5 });
+    await cluster.program(() =>
+      new RaftAdmin(new RaftClient({ endpoints: cluster.endpoints }), 1).transferLeadership(4),
+    );
+    const pod = cluster.machines.find(({ nodeId }) => nodeId === 5) ?? assert.fail();
+    await pod.stop();
+    const path = pod.disk.filesIn(`${DATA_DIR}/1`).find((each) => each.endsWith(".log"));
+    const file = pod.disk.file(String(path));
+    file.replace(Buffer.from(file.content()).fill(0, 0, 100));
+    cluster.start(pod);
+    await settle(cluster);
+    assert.equal(pod.nodeId, 5);
   },
 
   async "a later pod joins after it has seen all initial members without data"(world) {

@@ -1,0 +1,48 @@
+import { join } from "node:path";
+import type { Configuration, Logger, Member } from "@dt/raft";
+import type { DataDirectory } from "@dt/raft-log-file";
+import { readText, writeText } from "@dt/raft-log-file/internal";
+import * as z from "zod";
+
+const NAME = "members.json";
+const MEMBERS = z.array(z.object({ nodeId: z.int(), host: z.string(), port: z.int() }));
+
+/**
+ * A copy of the cluster's nodes outside the log of the config group. A node that cannot open that log asks them for a
+ * rebuild. The file is only a hint, so its errors are logged and stop nothing.
+ */
+export class StoredMembers {
+  /** Resolves when the writes so far have ended. */
+  written: Promise<void> = Promise.resolve();
+  readonly #directory: DataDirectory;
+  readonly #logger: Logger;
+  #text: string | null = null;
+
+  constructor(directory: DataDirectory, logger: Logger) {
+    this.#directory = directory;
+    this.#logger = logger;
+  }
+
+  /** Empty while the cluster has its initial members. */
+  async read(): Promise<readonly Member[]> {
+    const { fileSystem, path } = this.#directory;
+    try {
+      this.#text = await readText(fileSystem, join(path, NAME));
+      return MEMBERS.parse(JSON.parse(this.#text ?? "[]"));
+    } catch (err) {
+      this.#logger.warn({ err }, `cannot read ${NAME}`);
+      return [];
+    }
+  }
+
+  store({ index, members }: Configuration): void {
+    const { fileSystem, path } = this.#directory;
+    const text = JSON.stringify(members);
+    if (index > 0 && text !== this.#text) {
+      this.#text = text;
+      this.written = this.written
+        .then(() => writeText(fileSystem, join(path, NAME), text))
+        .catch((err: unknown) => this.#logger.warn({ err }, `cannot write ${NAME}`));
+    }
+  }
+}
