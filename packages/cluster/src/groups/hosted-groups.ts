@@ -7,7 +7,7 @@ import {
   type RaftServer,
   type Logger,
 } from "@dt/raft";
-import { DiscardedEntryError } from "@dt/raft/internal";
+import { DiscardedEntryError, isUnreadable } from "@dt/raft/internal";
 import type { DataDirectory, FileLogOptions } from "@dt/raft-log-file";
 import { addBackupService } from "../backup/backup-service.ts";
 import { errorCode } from "../error-code.ts";
@@ -231,7 +231,7 @@ export class HostedGroups {
     return this.#stop(groupId, "moved");
   }
 
-  /** The term of the last entry of a stopped replica. Null if its log is empty, and 0 if it is corrupt. */
+  /** The term of the last entry of a stopped replica. Null if its log is empty, and 0 if it is damaged. */
   async lastTermOf(groupId: number, { incarnation }: GroupEntry): Promise<number | null> {
     const log = this.#data.log(groupId, this.#config.storage);
     try {
@@ -239,7 +239,7 @@ export class HostedGroups {
       const { lastIndex, termRuns, prevTerm } = await log.open();
       return lastIndex === 0 ? null : (termRuns.at(-1)?.term ?? prevTerm);
     } catch (error) {
-      if (errorCode(error) === "DT_LOG_CORRUPT") {
+      if (errorCode(error) === "DT_LOG_CORRUPT" || isUnreadable(error)) {
         return 0;
       }
       throw error;

@@ -61,7 +61,9 @@ async function assertThreeReplicas(cluster: Cluster) {
   await settle(cluster);
   const shapes = groupsOn(cluster.machines)
     .slice(1)
-    .map(({ voters, hasWitness, entry }) => `${voters.length} ${hasWitness} ${entry?.awaited}`);
+    .map(
+      ({ voters, hasWitness, entry }) => `${voters.length} ${hasWitness} ${entry?.awaited?.join()}`,
+    );
   assert.deepEqual(new Set(shapes), new Set(["3 false undefined"]));
 }
 

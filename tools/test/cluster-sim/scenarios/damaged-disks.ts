@@ -96,6 +96,22 @@ export const SCENARIOS: Scenarios = {
     },
   ),
 
+  "the only replica is complete again after an I/O error has passed": scenario(
+    async ({ cluster, disk, lead, readAll, segment }) => {
+      await lead(2);
+      assert.equal((await cluster.run("cluster set-replicas 1 --topic t --yes")).code, 0);
+      disk.badSectors.set(segment(1).number, 20_000);
+      const reading = readAll();
+      await sleep(4000);
+      const { stdout, stderr } = await cluster.run("cluster groups");
+      assert.match(stdout + stderr, /the disk reports an I\/O error/u);
+      disk.badSectors.clear();
+      await reading;
+      await sleep(20_000);
+      assert.equal((await cluster.run("cluster groups")).code, 0);
+    },
+  ),
+
   "a replica with an unreadable header is reported, waits for two other copies, and votes after its rebuild":
     scenario(async ({ cluster, disk, node, readAll, segment, send, settled }) => {
       const bad = segment(1);

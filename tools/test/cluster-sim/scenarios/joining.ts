@@ -18,7 +18,7 @@ async function loseInitialMembers(world: World, emptied: number, hasSeed: boolea
   const cluster = await startCluster(world, { hasPods: true, nodes: 5, isSecured: true });
   await cluster.complete("kv put key kept");
   const lost = cluster.machines.slice(0, 3);
-  const { repower } = await loseMachines(cluster, lost, 0);
+  const disaster = await loseMachines(cluster, lost, 0);
   const [confirm] = /--confirm ".*?"/u.exec((await cluster.dt("cluster recover")).stderr) ?? [];
   await cluster.complete(`cluster recover ${confirm}`);
   lost.slice(0, emptied).forEach((pod) => (pod.disk = new Disk(world)));
@@ -26,7 +26,7 @@ async function loseInitialMembers(world: World, emptied: number, hasSeed: boolea
     world.network.balancers.clear();
   }
   cluster.machines.push(...lost);
-  repower();
+  disaster.repower();
   await settle(cluster);
   assert.ok(lost.every(({ nodeId }) => nodeId > 5));
   assert.match((await cluster.complete("kv get key")).stdout, /kept/u);

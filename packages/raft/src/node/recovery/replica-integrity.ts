@@ -135,9 +135,16 @@ export class ReplicaIntegrity {
         this.needsSnapshot = true;
       }
     }
-    // A gap that is not found again was an I/O error that has passed. A log that opened with gaps has not indexed their entries.
-    const earlier = this.#parts.config.log.skippedDamage?.length === 0 ? this.#gaps : [];
-    yield* this.scrubLog(1, Infinity);
+    yield* this.rescan(1, Infinity);
+  }
+
+  /** Like `scrubLog`, and forgets the gaps in that range that it does not find again. Those were I/O errors that have passed. */
+  async *rescan(firstIndex: number, lastIndex: number): AsyncGenerator<number> {
+    // A log that opened with gaps has not indexed their entries.
+    const earlier = (this.#parts.config.log.skippedDamage?.length === 0 ? this.#gaps : []).filter(
+      (gap) => gap.firstIndex >= firstIndex && gap.lastIndex <= lastIndex,
+    );
+    yield* this.scrubLog(firstIndex, lastIndex);
     this.#gaps = this.#gaps.filter((gap) => !earlier.includes(gap));
   }
 

@@ -125,7 +125,11 @@ export class ReplicaRepair<R> {
       what: `entries ${first} to ${last}`,
       remedy: `retain only entries after ${last}`,
     };
-    const remedy = `to accept the loss, ${loss.remedy}`;
+    const advice =
+      gap?.cause === undefined
+        ? ""
+        : "the disk reports an I/O error, so check it and restart the node first; ";
+    const remedy = `${advice}to accept the loss, ${loss.remedy}`;
     const silent = core.configuration.members.length === 1 ? [] : this.#silent;
     let outlook = "it waits for a repair from another replica";
     if (silent !== null) {
@@ -267,11 +271,15 @@ export class ReplicaRepair<R> {
     const { availability, core, integrity } = this.#parts;
     const { clock, logger } = this.#deps;
     const { groupId, options } = this.#config;
-    for (let round = 0, term = 0; availability.stopped === null && integrity.isFaulty; round++) {
+    for (
+      let round = 0, term = 0, attempts = 0;
+      availability.stopped === null && integrity.isFaulty;
+      round++
+    ) {
       round = term === core.term ? round : 0;
       term = core.term;
       if (round < MAX_PAUSE || round % MAX_PAUSE === 0) {
-        await this.#attempt().catch((err: unknown) =>
+        await this.#attempt(++attempts).catch((err: unknown) =>
           logger.warn({ groupId, err }, "failed to repair a replica, retrying"),
         );
       }
@@ -293,8 +301,14 @@ export class ReplicaRepair<R> {
     );
   }
 
-  async #attempt(): Promise<void> {
+  async #attempt(count: number): Promise<void> {
     const { core, inspector, integrity } = this.#parts;
+    // An I/O error may pass. The pauses between these reads grow, because the disk may be dying.
+    if (count > 1 && Number.isInteger(Math.sqrt(count))) {
+      for (const gap of integrity.gaps.filter(({ cause }) => cause !== undefined)) {
+        await drain(integrity.rescan(gap.firstIndex, gap.lastIndex));
+      }
+    }
     if (await this.#repairGaps()) {
       return;
     }
