@@ -134,6 +134,9 @@ export function adviceOn(error: unknown): string | null {
     const isSchema = error.fault.violatesSchema === true;
     return `nothing was changed${isSchema ? "; print the schema with dt config schema NAMESPACE" : ""}`;
   }
+  if (error instanceof RpcError && error.fault.code === "DT_RPC_REJECTED") {
+    return ADVICE[error.fault.reason] ?? null;
+  }
   const { code, message } = nameCall(error);
   return code === "DT_RPC_DENIED" && message.includes(NO_KEY_VALUE)
     ? "the node runs a service with denyKeyValue: use dt service call, or pass the --endpoints of another cluster"
@@ -296,6 +299,7 @@ const ADVICE: Readonly<Record<string, string>> = {
     "see what delays them with dt cluster groups, then rerun the command to resume",
   DT_SERVER_DRAIN_PENDING:
     "see why with dt cluster groups, then rerun the command, or undo it with --end",
+  DT_RAFT_WRONG_HISTORY: "stop the nodes that are not part of the recovered cluster, and retry",
   DT_SERVER_QUORUM_NEEDED: "start or add other replicas first: see dt cluster groups",
   DT_SERVER_NODES_AWAY:
     "start the nodes that are down, and end any drain: dt cluster drain ID --end",

@@ -89,7 +89,7 @@ export async function isBootstrapping(
     if (nodeId !== 0) {
       await server.listen({ ...listen, exclusive: true });
     }
-    for (let loggedMs = -Infinity; ;) {
+    for (let loggedMs = -Infinity, hasWarned = false; ;) {
       signal.throwIfAborted();
       const isThere = await Promise.all(
         others.map((member, at) =>
@@ -101,15 +101,31 @@ export async function isBootstrapping(
       }
       const missing = others.filter((member) => discovery.missing.includes(member.nodeId));
       const mayBootstrap = nodeId !== 0 && missing.length === 0;
-      if (await findsLaterNode(config, clientOf, mayBootstrap ? SEED_CONNECTIONS : 1, logger)) {
+      const { hasLaterNode, errors } = await askSeed(
+        config,
+        clientOf,
+        mayBootstrap ? SEED_CONNECTIONS : 1,
+      );
+      if (hasLaterNode) {
         return false;
       }
-      if (mayBootstrap) {
+      const [error] = errors;
+      // The chart accepts a certificate without the seed's name, and an only pod may not reach itself through a Service.
+      const isOptional =
+        others.length === 0 || errors.some((each) => errorCode(each) === "DT_RPC_TLS");
+      if (mayBootstrap && error !== undefined && !hasWarned) {
+        hasWarned = true;
+        logger.warn(
+          { error, isWaiting: !isOptional },
+          "cannot ask cluster.seed for an existing cluster",
+        );
+      }
+      if (mayBootstrap && (error === undefined || isOptional)) {
         return true;
       }
       if (performance.now() - loggedMs >= LOG_INTERVAL_MS) {
         loggedMs = performance.now();
-        const names = missing.map(formatAddress);
+        const names = (mayBootstrap && config.seed ? [config.seed] : missing).map(formatAddress);
         logger.info(
           { missing: names },
           "waiting for all initial members before bootstrapping the cluster",
@@ -122,15 +138,17 @@ export async function isBootstrapping(
   }
 }
 
-/** Whether `cluster.seed` reaches a node that is not an initial member. Such a node can outlive the data of all initial members. */
-async function findsLaterNode(
+/**
+ * Asks whether `cluster.seed` reaches a node that is not an initial member. Such a node can outlive the data of all initial members.
+ * `errors` is empty unless all connections have failed.
+ */
+async function askSeed(
   { seed, members, clusterId }: ServerConfig,
   clientOf: (address: HostPort) => RpcClient,
   connections: number,
-  logger: Logger,
-): Promise<boolean> {
+): Promise<{ readonly hasLaterNode: boolean; readonly errors: readonly unknown[] }> {
   if (seed === undefined) {
-    return false;
+    return { hasLaterNode: false, errors: [] };
   }
   const ask = async (): Promise<boolean> => {
     await using client = clientOf(seed);
@@ -143,10 +161,13 @@ async function findsLaterNode(
     );
   };
   const results = await Promise.allSettled(Array.from({ length: connections }, ask));
-  if (connections > 1 && results.every((result) => result.status === "rejected")) {
-    logger.warn({ error: results[0]?.reason }, "cannot ask cluster.seed for an existing cluster");
-  }
-  return results.some((result) => result.status === "fulfilled" && result.value);
+  const errors = results.flatMap((result): unknown[] =>
+    result.status === "rejected" ? [result.reason] : [],
+  );
+  return {
+    hasLaterNode: results.some((result) => result.status === "fulfilled" && result.value),
+    errors: errors.length === connections ? errors : [],
+  };
 }
 
 /** Returns true if the cluster existed before this node. */

@@ -194,8 +194,9 @@ export const SECTIONS = {
       .default(false)
       .describe("Start without members, listen on `listen`, and wait for `dt cluster add`."),
     seed: address.describe(
-      "With `node.id: auto`: a `{ host, port }` that reaches any node, such as a load balancer. A node without data " +
-        "joins the cluster that it finds there instead of creating one. The variable `DT_CLUSTER_SEED=HOST:PORT` overrides it.",
+      "With `node.id: auto`: a `{ host, port }` that reaches all nodes, ready or not, such as a load balancer. A node without data " +
+        "joins the cluster that it finds there instead of creating one. It waits while the seed is unreachable, unless it is the only " +
+        "initial member or the TLS handshake fails. The variable `DT_CLUSTER_SEED=HOST:PORT` overrides it.",
     ),
   }),
   node: z.strictObject({

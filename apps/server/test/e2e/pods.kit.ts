@@ -114,12 +114,16 @@ const [ca, password] = [DT_TLS_CA, DT_PASSWORD_FILE].map(
   (file) => file && readFileSync(file, "utf8"),
 );
 
+const [seedHost] = String(variablesOf(0)["DT_CLUSTER_SEED"]).split(":");
 const hosts = join(directory, "hosts");
 const addresses = new Map<number, string>();
 
 function name(pod: number, address: string): void {
   addresses.set(pod, address);
-  writeFileSync(hosts, Array.from(addresses, ([each, ip]) => `${ip} ${hostOf(each)}\n`).join(""));
+  writeFileSync(
+    hosts,
+    Array.from(addresses, ([each, ip]) => `${ip} ${hostOf(each)} ${seedHost}\n`).join(""),
+  );
 }
 
 function start(pod: number, address: string): ChildProcess {

@@ -62,6 +62,19 @@ export const SCENARIOS: Scenarios = {
     assert.equal(pod.nodeId, 5);
   },
 
+  async "empty initial members create no cluster while the seed is unreachable"(world) {
+    const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true });
+    cluster.initialMembers = Array.from({ length: 3 }, () => cluster.addMachine());
+    const { balancers } = world.network;
+    const known = new Map(balancers);
+    balancers.clear();
+    cluster.machines.forEach((pod) => cluster.start(pod));
+    await world.sleep(15_000);
+    assert.ok(cluster.machines.every(({ nodeId }) => nodeId === 0));
+    known.forEach((hosts, name) => balancers.set(name, hosts));
+    await settle(cluster);
+  },
+
   async "a later pod joins after it has seen all initial members without data"(world) {
     const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true });
     const pods = Array.from({ length: 4 }, () => cluster.addMachine());

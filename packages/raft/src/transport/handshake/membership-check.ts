@@ -103,7 +103,7 @@ export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo)
   if (peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
-      `expected node ${expected} of cluster ${own.clusterId} at this address, but found cluster ${peer.clusterId}`,
+      `expected node ${expected} of cluster ${own.clusterId} at this address, but found ${peer.clusterId === "" ? "a server of no cluster, such as a node that waits to join" : `cluster ${peer.clusterId}`}`,
     );
   }
   if (peer.nodeId !== expected) {
