@@ -84,7 +84,7 @@ describe.each([
       new Set(["config", "flat", "consumers", "partition"]),
     );
     for (const { groupId, replicas, wantedReplicas } of groups.slice(1)) {
-      expect([replicas, wantedReplicas]).toEqual([started, 3]);
+      expect([replicas, wantedReplicas]).toEqual([count, 3]);
       const level = async (): Promise<number> =>
         (await new RaftAdmin(raft, groupId).status()).level;
       await expect.poll(level, { timeout: TIMEOUT_MS }).toBe(KNOWN_LEVEL);
