@@ -5,6 +5,8 @@ import { NEEDS_LINUX, QUICK, until } from "@dt/test-kit";
 import { onTestFinished, test } from "vitest";
 import {
   addLocateCommand,
+  failRequest,
+  RaftError,
   MemoryLog,
   RaftClient,
   RaftServer,
@@ -211,6 +213,32 @@ test("a node reports the location of a group that it does not host", async () =>
   assert.deepEqual(await ids.next(), { value: 2, done: false });
   assert.equal(await servedBy(client, 7), 2);
   await assert.rejects(servedBy(client, 8), { code: "DT_RAFT_GROUP_NOT_FOUND" });
+});
+
+test("only a call for any member is retried after its replica has failed", async () => {
+  const [port = 0] = await freePorts(1);
+  const one = { nodeId: 1, host: "127.0.0.1", port };
+  const server = await startNode(one, [1]);
+  let attempts = 0;
+  server.commands(1).on(999, (request) => {
+    if (++attempts === 2) {
+      request.replyBytes(Buffer.alloc(0));
+    } else {
+      failRequest(request, new RaftError({ code: "DT_RAFT_APPLY_FAILED", groupId: 1, index: 9 }));
+    }
+  });
+  const client = clientOf([one]);
+  const call = (anyMember: boolean) =>
+    client.call(
+      999,
+      1,
+      () => {},
+      null,
+      () => attempts,
+      { idempotent: true, anyMember },
+    );
+  assert.equal(await call(true), 2);
+  await assert.rejects(call(false), { code: "DT_RAFT_OUTCOME_UNKNOWN" });
 });
 
 test("a call waits for a group that is assigned to a node but not yet open", async () => {

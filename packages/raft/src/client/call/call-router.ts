@@ -162,10 +162,13 @@ export class CallRouter implements CallOwner {
       return;
     }
     const isHanging = isLate(error);
+    // A write may have caused the failure, but a read has only waited on the failed replica.
+    const isReplicaFailure =
+      call.options?.anyMember === true && error.remoteCode === "DT_RAFT_APPLY_FAILED";
     if (
       !isHanging &&
       !isWorthAnotherNode(error) &&
-      !(call.isRepeatable && isResponseDropped(error))
+      !(call.isRepeatable && (isResponseDropped(error) || isReplicaFailure))
     ) {
       this.#giveUp(call, error);
       return;
