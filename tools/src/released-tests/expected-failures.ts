@@ -357,4 +357,18 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "corrected",
     reason: "a job with both runAt and delayMs was rejected, although 0.3.0 accepts it",
   },
+  {
+    releases: ["2cc2ba62", "b04252e8", "cddabb38"],
+    file: "apps/server/test/moved-node.test.ts",
+    tests: ["a new node at a reused address"],
+    kind: "internals",
+    reason: "it allows no further field in a node's record",
+  },
+  {
+    releases: ["2cc2ba62", "b04252e8", "cddabb38"],
+    file: "apps/server/test/new-cluster.test.ts",
+    tests: ["third node never starts has created its groups"],
+    kind: "corrected",
+    reason: "a group that was created while a node was down kept two of its three replicas",
+  },
 ];
