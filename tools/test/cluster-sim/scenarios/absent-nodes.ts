@@ -120,6 +120,9 @@ export const SCENARIOS: Scenarios = {
     inject(cluster, "power", cluster.machines)();
     await settle(cluster);
     await move(cluster, 1);
+    // A replica without initial voters waits to be added.
+    const record = cluster.machines[0]?.disk.file(`${DATA_DIR}/7/group.json`).content();
+    assert.deepEqual(JSON.parse(String(record)).began, []);
     assert.deepEqual(holders(cluster), [1]);
     await assertKept(cluster);
     await checkAtRest(cluster);
