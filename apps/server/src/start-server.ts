@@ -5,6 +5,7 @@ import { addBroker, offlineQueue, type Broker } from "@dt/mq/broker";
 import type { RaftError } from "@dt/raft";
 import type { FileSystem } from "@dt/raft-log-file";
 import { memoryBudget } from "@dt/rpc";
+import { offlineStore } from "@dt/service/internal";
 import type { Logger } from "pino";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ClientAccess } from "./endpoints/client-access.ts";
@@ -86,7 +87,7 @@ export async function startServer(
         ports: portsOf(config),
         advertised: { etcd: config.etcd?.advertise, kafka: config.kafka?.advertise },
         onFailed: onGroupFailed,
-        recovery: restart && { queue: offlineQueue, restart },
+        recovery: restart && { queue: offlineQueue, offlineStore, restart },
         async beforeOpen(starting) {
           security.useAcl(starting.guard, starting.denials);
           // Probes get a response while a long log is read.

@@ -101,5 +101,6 @@ export {
 export { applyClusterRecovery, finishClusterRecovery } from "./recovery/cluster-recovery.ts";
 export { span } from "./admin/group-health.ts";
 export { checkReplicas } from "./recovery/check-replicas.ts";
+export type { OfflineStore } from "./recovery/offline-kinds.ts";
 export type { ReplicaFindings } from "./recovery/offline-replica.ts";
 export { readMembers } from "./recovery/cluster-metadata.ts";

@@ -10,3 +10,4 @@ export {
   type ShardStatus,
 } from "./inspection/service-status.ts";
 export { NO_KEY_VALUE } from "./server/security.ts";
+export { offlineStore } from "./sqlite/offline-store.ts";

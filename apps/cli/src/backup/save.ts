@@ -10,6 +10,7 @@ import {
   type SavedCluster,
   type WantedGroups,
 } from "@dt/cluster/internal";
+import { offlineStore } from "@dt/service/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CallFailure } from "../client/call-failure.ts";
 import { type ConnectOptions, withCluster } from "../client/connect.ts";
@@ -73,7 +74,9 @@ async function save(
 ): Promise<SavedBackup> {
   if (options.data.length > 0) {
     const paths = options.data.map((name) => findDataDirectory(context.terminal.cwd, name));
-    return writeBackup(path, options, (writer) => saveStopped(writer, paths, options));
+    return writeBackup(path, options, (writer) =>
+      saveStopped(writer, paths, { ...options, offlineStore }),
+    );
   }
   // The client stays open until the file is complete. A second one could not read a password from a pipe.
   let recorded: ReturnType<typeof recordBackup> | undefined;

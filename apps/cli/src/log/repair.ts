@@ -1,6 +1,7 @@
 import { checkReplicas, dropCorruptEntries, type ReplicaFindings } from "@dt/cluster/internal";
 import { offlineQueue } from "@dt/mq/broker";
 import { planRepair, repairLogs, type LogRepair, type RepairReport } from "@dt/raft-log-file";
+import { offlineStore } from "@dt/service/internal";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
@@ -56,7 +57,7 @@ export async function repairDirectory(
     dropped = await dropCorruptEntries(
       directory,
       corrupt.map(({ groupId }) => groupId),
-      (groupId) => findings.get(groupId)?.drop?.retainedIndex ?? 0,
+      findings,
     );
     report = await runRepair(planRepair);
     findings = await findingsOf(directory, report);
@@ -98,7 +99,9 @@ async function findingsOf(
   { groups }: RepairReport,
 ): Promise<Map<number, ReplicaFindings>> {
   const ids = groups.flatMap(({ groupId, damaged }) => (damaged.length > 0 ? groupId : []));
-  return ids.length === 0 ? new Map() : checkReplicas(directory, ids, { queue: offlineQueue });
+  return ids.length === 0
+    ? new Map()
+    : checkReplicas(directory, ids, { queue: offlineQueue, offlineStore });
 }
 
 function needsWork({ tornBytes, leftovers }: LogRepair): boolean {

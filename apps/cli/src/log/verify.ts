@@ -3,6 +3,7 @@ import { checkReplicas, type ReplicaFindings } from "@dt/cluster/internal";
 import { messageOf } from "@dt/codec/internal";
 import { offlineQueue } from "@dt/mq/broker";
 import { verifyLogs, type LogVerification, type VerifiedCopy } from "@dt/raft-log-file";
+import { offlineStore } from "@dt/service/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatTable, type OutputOptions, printOutput } from "../output.ts";
@@ -41,9 +42,10 @@ async function addFindings(groups: readonly LogVerification[], directory: string
       .map((copy) => ({ groupId, copy })),
   );
   const corrupt = own.flatMap(({ groupId, copy }) => (copy.damage === null ? [] : groupId));
-  const findings = await checkReplicas(directory, corrupt, { queue: offlineQueue }).catch(
-    messageOf,
-  );
+  const findings = await checkReplicas(directory, corrupt, {
+    queue: offlineQueue,
+    offlineStore,
+  }).catch(messageOf);
   for (const { groupId, copy } of own) {
     const {
       problems = [],

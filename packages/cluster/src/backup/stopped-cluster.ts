@@ -6,7 +6,6 @@ import { openReadOnly, type ReadOnlyView } from "@dt/raft-log-file/internal";
 import { argumentError, fileError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, TREE_KIND } from "../metadata/names.ts";
-import { findKind } from "../recovery/offline-kinds.ts";
 import { compare, OfflineReplica, type ReplicaBackup } from "../recovery/offline-replica.ts";
 import {
   reportGroup,
@@ -222,7 +221,7 @@ class StoppedCluster {
         break;
       }
       try {
-        const backup = await replica.backup(entry, findKind(this.#wanted, entry.kind));
+        const backup = await replica.backup(entry, this.#wanted);
         if (backup !== null && (best === null || compare(backup.end, best.backup.end) > 0)) {
           best = { replica, backup };
         }

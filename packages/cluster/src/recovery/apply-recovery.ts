@@ -13,7 +13,7 @@ import { addAbandoned, clearOwnAbandonment } from "../node/abandoned-nodes.ts";
 import { forgetWitnesses } from "../witness/witness-entry.ts";
 import { DroppedFiles } from "./dropped-files.ts";
 import type { GroupPlan } from "./group-plan.ts";
-import { OfflineReplica } from "./offline-replica.ts";
+import { OfflineReplica, type ReplicaFindings } from "./offline-replica.ts";
 import { putGroupEntry, recoveredEntry } from "./recovered-groups.ts";
 import { forcedPlan, type RecoveryPlan } from "./recovery-plan.ts";
 
@@ -55,19 +55,16 @@ export async function applyRecovery(
 export function dropCorruptEntries(
   dataDir: string,
   groupIds: readonly number[],
-  retainedIndexOf: (groupId: number) => number = () => 0,
+  findings?: ReadonlyMap<number, ReplicaFindings>,
 ): Promise<string | null> {
   return change(dataDir, async (data, dropped) => {
     const records = await new GroupRecords(data, nodeFileSystem).read();
     for (const groupId of groupIds) {
-      const group = {
-        groupId,
-        entry: records.get(groupId)?.entry ?? null,
-        retainedIndex: retainedIndexOf(groupId),
-      };
+      const { retainedIndex = 0, stored = null } = findings?.get(groupId)?.drop ?? {};
+      const group = { groupId, entry: records.get(groupId)?.entry ?? null, retainedIndex };
       // First, because an interrupted run may leave a log that no longer shows its loss.
       await startHistory(data, groupId);
-      await OfflineReplica.use(data, group, null, (replica) => replica.dropDamage(dropped));
+      await OfflineReplica.use(data, group, stored, (replica) => replica.dropDamage(dropped));
     }
   });
 }

@@ -3,11 +3,11 @@ import { messageOf } from "@dt/codec/internal";
 import { nodeFileSystem } from "@dt/raft-log-file";
 import { openInMemory, removeHints } from "@dt/raft-log-file/internal";
 import { GroupRecords } from "../groups/group-records.ts";
-import { findKind, useKind, type OfflineOptions } from "./offline-kinds.ts";
+import { useKind, type OfflineOptions } from "./offline-kinds.ts";
 import { OfflineReplica, type ReplicaFindings } from "./offline-replica.ts";
 
 /**
- * Checks the snapshots and the retained range of each replica in a data directory. Only the logs in `corrupt` are read in full.
+ * Checks the snapshots, the store and the retained range of each replica in a data directory. Only the logs in `corrupt` are read in full.
  * Changes nothing, and the node may be running. Rejects like `DataDirectory.open`.
  */
 export async function checkReplicas(
@@ -27,7 +27,7 @@ export async function checkReplicas(
       await using replica = await OfflineReplica.open(view.data, groupId, entry);
       const found = await (entry === null
         ? replica.check(null)
-        : useKind(findKind(options, entry.kind), view.data, groupId, entry, (stateMachine) =>
+        : useKind(options, view.data, groupId, entry, (stateMachine) =>
             replica.check(entry, stateMachine),
           ));
       findings.set(groupId, found);

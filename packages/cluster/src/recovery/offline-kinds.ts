@@ -3,7 +3,12 @@ import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KvStateMachine } from "@dt/kv";
-import { MemoryWitnessStore, type RaftClient, type StateMachine } from "@dt/raft";
+import {
+  MemoryWitnessStore,
+  type AsyncStateMachine,
+  type RaftClient,
+  type StateMachine,
+} from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import type { LeftOutMessages } from "../backup/omissions.ts";
 import { argumentError } from "../errors.ts";
@@ -26,11 +31,16 @@ export type OfflineKind = (
 
 /** The state machines with which a backup or a recovery reads groups. `tree` and `flat` are built in. */
 export interface OfflineOptions {
-  /** Your group kinds, by name. Only a kind whose state machine has a `store` must be here. */
+  /** Your group kinds, by name. A backup needs those whose state machine has a `store`. A recovery uses them to check the stores. */
   readonly kinds?: Readonly<Record<string, OfflineKind>> | undefined;
   /** `offlineQueue` of `dt/mq/broker`. Required if the cluster has topics. */
   readonly queue?: OfflineQueue | undefined;
+  /** Recognizes the store in the directory of a replica whose kind is unknown. @internal */
+  readonly offlineStore?: ((directory: string) => OfflineStore | undefined) | undefined;
 }
+
+/** A store without the code of its kind. It applies nothing. `verifyStore` reads all of it, and throws if it is unusable. */
+export type OfflineStore = AsyncStateMachine & { verifyStore(): void };
 
 /** The type of `offlineQueue` in `dt/mq/broker`. Its members can change in any release. */
 export interface OfflineQueue {
@@ -57,18 +67,15 @@ const BUILT_IN: Readonly<Record<string, OfflineKind>> = {
   [FLAT_KIND]: () => ({ stateMachine: KvStateMachine.flat() }),
 };
 
-export function findKind({ kinds, queue }: OfflineOptions, name: string): OfflineKind | undefined {
-  return new Map(Object.entries({ ...kinds, ...queue?.kinds, ...BUILT_IN })).get(name);
-}
-
-/** Creates the state machine of a replica in `data` for the duration of `work`. */
+/** Creates the state machine of a replica in `data` for the duration of `work`. It is undefined for an unknown kind. */
 export async function useKind<T>(
-  kind: OfflineKind | undefined,
+  { kinds, queue, offlineStore }: OfflineOptions,
   { path: dataDir, identity: { nodeId } }: DataDirectory,
   groupId: number,
   entry: GroupEntry,
   work: (stateMachine: StateMachine | undefined) => Promise<T>,
 ): Promise<T> {
+  const kind = new Map(Object.entries({ ...kinds, ...queue?.kinds, ...BUILT_IN })).get(entry.kind);
   const path = replicaDirectory(dataDir, groupId, entry.incarnation);
   let temporary: string | undefined;
   const witnesses = new MemoryWitnessStore();
@@ -79,7 +86,7 @@ export async function useKind<T>(
   try {
     const parts = kind?.(groupId, entry, node);
     try {
-      return await work(parts?.stateMachine);
+      return await work(parts?.stateMachine ?? offlineStore?.(path));
     } finally {
       await parts?.onReplicaClosed?.("closing");
       await parts?.onStopped?.("closing");

@@ -1,6 +1,9 @@
+import { existsSync } from "node:fs";
 import { basename, dirname, sep } from "node:path";
-import { settled } from "@dt/codec/internal";
+import { messageOf, settled } from "@dt/codec/internal";
 import {
+  decodeConfigPayload,
+  encodeConfigPayload,
   RaftError,
   type StateMachine,
   type ConfigEntry,
@@ -20,14 +23,15 @@ import {
 } from "@dt/raft/internal";
 import { backupParts, entriesOf, NO_SNAPSHOT } from "../backup/backup-service.ts";
 import type { BackupPart } from "../gen/backup.ts";
-import { STATE_FOLDER } from "../groups/replica-directory.ts";
+import { replicaDirectory, STATE_FOLDER } from "../groups/replica-directory.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { PARTITION_KIND } from "../metadata/names.ts";
 import type { DroppedFiles, SaveMethod } from "./dropped-files.ts";
 import type { GroupPlan } from "./group-plan.ts";
-import { useKind, type OfflineKind } from "./offline-kinds.ts";
+import { useKind, type OfflineOptions, type OfflineStore } from "./offline-kinds.ts";
 
 const READ_BYTES = 4 << 20;
+const NO_CONFIG = decodeConfigPayload(Buffer.alloc(0));
 
 /** The position of a log entry. */
 export type Position = Pick<SnapshotMeta, "term" | "index">;
@@ -53,18 +57,19 @@ export interface ReplicaBackup {
 
 /** What a check has found beyond the integrity of a replica's log. */
 export interface ReplicaFindings {
-  /** Corrupt snapshots, and what is missing of the retained range. */
+  /** Corrupt snapshots, an unusable store, and what is missing of the retained range. */
   readonly problems: readonly string[];
   /** Why the check could not finish. */
   readonly unchecked?: string;
   /** The log is corrupt only where the replica no longer needs it. */
   readonly isDamageObsolete?: boolean;
-  /** A snapshot covers all corruption. */
+  /** A snapshot or the store covers all corruption. */
   readonly canStart?: boolean;
   /** What `dropDamage` does with the log; null if nothing. */
   readonly drop?: {
     readonly firstIndex: number;
     readonly retainedIndex: number;
+    readonly stored: SnapshotMeta | null;
     readonly discards: readonly string[];
   } | null;
 }
@@ -163,10 +168,42 @@ export class OfflineReplica {
     return { index, term: termRuns.findLast((run) => run.firstIndex <= index)?.term ?? prevTerm };
   }
 
+  /**
+   * The position of the state machine's store, or null. Only a store lets a group compact its log without a snapshot, so that of an
+   * unknown kind has reached at least the start of the log. Its configuration is then taken from `entry`.
+   */
+  async storedPosition(
+    entry: GroupEntry,
+    stateMachine?: StateMachine,
+  ): Promise<SnapshotMeta | null> {
+    if (stateMachine !== undefined) {
+      return (await loadStore(stateMachine, this.#groupId, entry.incarnation))?.position ?? null;
+    }
+    // Beside a corrupt snapshot, only the kind's own files suggest a store.
+    const own = replicaDirectory(this.#data.path, this.#groupId, entry.incarnation);
+    const hasFiles = existsSync(own) && (await this.#data.fileSystem.list(own)).length > 0;
+    if (hasFiles ? await this.#examine(false, null) : this.#isCovered(null)) {
+      return null;
+    }
+    const { prevIndex: index, prevTerm: term, prevChain: chain } = this.state;
+    // A replica that is being moved away is still a voter.
+    const voters = [...new Set([...entry.members, this.nodeId])];
+    const members = voters.map((nodeId) => ({ nodeId, host: "", port: 0 }));
+    const membership = encodeConfigPayload({ ...NO_CONFIG, members, voters });
+    return { ...NO_SNAPSHOT, index, term, chain, membership, membershipIndex: index };
+  }
+
+  /** Whether `stored` or a snapshot, even a corrupt one, covers the compacted entries. */
+  #isCovered(stored: SnapshotMeta | null): boolean {
+    const { finished, damaged } = this.#snapshots;
+    const bases = [...finished, stored ?? NO_SNAPSHOT];
+    return damaged.length > 0 || bases.some(({ index }) => index >= this.state.prevIndex);
+  }
+
   /** Covers all intact entries. Null for an empty replica. The data directory must be a read-only view. */
-  async backup(entry: GroupEntry, kind: OfflineKind | undefined): Promise<ReplicaBackup | null> {
+  async backup(entry: GroupEntry, options: OfflineOptions): Promise<ReplicaBackup | null> {
     if (this.#backup === undefined) {
-      this.#backup = await useKind(kind, this.#data, this.#groupId, entry, (stateMachine) =>
+      this.#backup = await useKind(options, this.#data, this.#groupId, entry, (stateMachine) =>
         this.#makeBackup(entry, stateMachine),
       );
     }
@@ -208,9 +245,23 @@ export class OfflineReplica {
         problems.push(`snapshot ${meta.id} is corrupt`);
       }
     }
+    let stored: SnapshotMeta | null = null;
+    try {
+      if (entry !== null && stateMachine !== undefined && "verifyStore" in stateMachine) {
+        stored = await this.storedPosition(entry, stateMachine);
+        (stateMachine as OfflineStore).verifyStore();
+        if (!this.#isCovered(stored)) {
+          problems.push(`the database lacks entries before ${firstIndex}, where the log starts`);
+        }
+      }
+    } catch (error) {
+      problems.push(`the database is unusable: ${messageOf(error)}`);
+    }
     const gapEnd = damaged.at(-1)?.lastIndex ?? 0;
     const readableIndex = Math.max(firstIndex, gapEnd + 1);
-    const canStart = this.log.lostEnd === null && gapEnd <= (await this.#coveredIndex(Infinity));
+    const covered =
+      stored && isIntactAt(this.state, stored) ? stored.index : await this.#coveredIndex(Infinity);
+    const canStart = this.log.lostEnd === null && gapEnd <= covered;
     // A state machine of an unknown kind may retain entries.
     let retained = Infinity;
     if (entry !== null) {
@@ -227,10 +278,11 @@ export class OfflineReplica {
       return { problems };
     }
     await this.#skipBefore(retained);
-    await this.#examine(entry?.kind === PARTITION_KIND, null);
+    await this.#examine(entry?.kind === PARTITION_KIND, stored);
     const drop = this.isDamaged
       ? {
           retainedIndex: retained,
+          stored,
           discards: this.discards,
           firstIndex: this.state.damaged?.[0]?.firstIndex ?? lastIndex + 1,
         }

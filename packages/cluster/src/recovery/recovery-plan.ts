@@ -10,14 +10,13 @@ import {
 } from "@dt/raft";
 import { LogError } from "@dt/raft-log-file";
 import { openReadOnly, restoreStatus, type ReadOnlyView } from "@dt/raft-log-file/internal";
-import { loadStore } from "@dt/raft/internal";
 import { argumentError } from "../errors.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, PARTITION_KIND } from "../metadata/names.ts";
 import { readMetadata, type ClusterMetadata } from "./cluster-metadata.ts";
 import type { GroupAction, GroupPlan, OffsetPlan, Replay } from "./group-plan.ts";
-import { findKind, requireQueue, useKind, type OfflineOptions } from "./offline-kinds.ts";
+import { requireQueue, useKind, type OfflineOptions } from "./offline-kinds.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 import { recoveredEntry, restartedEntry } from "./recovered-groups.ts";
 
@@ -293,16 +292,15 @@ class Planner {
     // The local record has the incarnation of the data.
     const { incarnation } = this.#records.get(groupId)?.entry ?? entry ?? {};
     await restoreStatus(this.#view, groupId, incarnation);
-    const stored = entry && (await this.#storedPosition(groupId, entry));
-    if (entry !== null && stored === null) {
+    let stored: SnapshotMeta | null = null;
+    if (entry !== null) {
       await using replica = await OfflineReplica.open(this.#view.data, groupId, entry);
-      if (replica.isDamaged) {
-        const kind = findKind(this.#request, entry.kind);
-        const retainedIndex = await useKind(kind, this.#view.data, groupId, entry, (state) =>
-          replica.retainedIndex(state),
-        );
-        this.#retained.set(groupId, { retainedIndex });
-      }
+      await useKind(this.#request, this.#view.data, groupId, entry, async (state) => {
+        stored = await replica.storedPosition(entry, state);
+        if (stored === null && replica.isDamaged) {
+          this.#retained.set(groupId, { retainedIndex: await replica.retainedIndex(state) });
+        }
+      });
     }
     const group = { groupId, entry, ...this.#retained.get(groupId) };
     return OfflineReplica.use(this.#view.data, group, stored, (replica) => {
@@ -334,14 +332,6 @@ class Planner {
         ...end,
       } as const;
       return { force, mayLackEnd: replica.log.lostEnd !== null };
-    });
-  }
-
-  #storedPosition(groupId: number, entry: GroupEntry): Promise<SnapshotMeta | null> {
-    const kind = findKind(this.#request, entry.kind);
-    return useKind(kind, this.#view.data, groupId, entry, async (stateMachine) => {
-      const store = stateMachine && (await loadStore(stateMachine, groupId, entry.incarnation));
-      return store?.position ?? null;
     });
   }
 

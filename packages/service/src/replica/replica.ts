@@ -15,7 +15,7 @@ import { Progress } from "./progress.ts";
 
 const DIGEST_BUDGET = 20_000;
 /** Holds the index at which the replica was found to differ. A restart must not clear that, because a digest is only a sample. */
-const OUTVOTED_FILE = "outvoted";
+export const OUTVOTED_FILE = "outvoted";
 
 /** One replica of a shard: its state, and the state machine that applies the log to it. */
 export class Replica {

@@ -21,9 +21,11 @@ export function removeCopies(path: string): void {
  * Streams the database file as of the first chunk. Copying pages preserves what copying rows would not, such as rowids and
  * full-text indexes. The copy needs as much disk space as the database.
  */
-export async function* streamDatabase(path: string): AsyncGenerator<Buffer> {
+export async function* streamDatabase(
+  path: string,
+  copy: string = `${path}.out`,
+): AsyncGenerator<Buffer> {
   const { DatabaseSync, backup } = loadSqlite();
-  const copy = `${path}.out`;
   const view = new DatabaseSync(path, { readOnly: true });
   try {
     view.exec("BEGIN; SELECT count(*) FROM sqlite_schema");

@@ -25,6 +25,7 @@ import { removeCopies, restoreDatabase, streamDatabase } from "./snapshots.ts";
 import { droppedTable, explainTemporary, usesForeignKeys, wordsOf } from "./sql-rules.ts";
 import { addRowidGuards, checksumTables, dropRowidGuards, quote } from "./tables.ts";
 
+export const DATABASE_FILE = "state.db";
 /** `_dt_raft` has the group's records, which belong to this replica. `_dt_service` has the `Progress`, which snapshots carry. */
 const SETUP = `
   PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA journal_size_limit = 16777216;
@@ -87,7 +88,7 @@ export class SqliteBackend implements Backend {
   constructor(directory: string, original?: SqliteBackend) {
     this.#isCopy = original !== undefined;
     this.withoutForeignKeys = original?.withoutForeignKeys ?? new Set();
-    this.path = join(directory, "state.db");
+    this.path = join(directory, DATABASE_FILE);
     removeCopies(this.path);
     this.removeCopy();
     this.#writer = new Connection(this.path, false);
@@ -183,7 +184,7 @@ export class SqliteBackend implements Backend {
     mkdirSync(directory);
     const vacuum = this.#writer.db.prepare("VACUUM INTO ?");
     vacuum.setReadBigInts(true);
-    vacuum.run(join(directory, "state.db"));
+    vacuum.run(join(directory, DATABASE_FILE));
     return new SqliteBackend(directory, this);
   }
 
@@ -493,7 +494,7 @@ function throwIfUnreadable({ fault }: Connection): void {
   }
 }
 
-function recordsOf(db: DatabaseSync): StoreRecord[] {
+export function recordsOf(db: DatabaseSync): StoreRecord[] {
   const rows = db.prepare("SELECT key, value FROM _dt_raft").all();
   return rows.map(({ key, value }) => [key as string, value as Uint8Array]);
 }

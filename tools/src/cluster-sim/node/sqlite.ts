@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import * as real from "node:sqlite";
+import { fileURLToPath } from "node:url";
 import type { DiskDirectory } from "@dt/raft-log-file/internal";
 import { current } from "../runtime/context.ts";
 
@@ -48,7 +49,8 @@ class Database extends real.DatabaseSync {
   readonly #directory: DiskDirectory | null;
   readonly #name: string;
 
-  constructor(path: string, options: real.DatabaseSyncOptions = {}) {
+  constructor(location: string, options: real.DatabaseSyncOptions = {}) {
+    const path = location.startsWith("file:") ? fileURLToPath(location) : location;
     const [isFile, isReadOnly] = [path !== ":memory:", options.readOnly === true];
     super(isFile ? scratchCopy(path, isReadOnly) : path, options);
     this.#directory = isFile && !isReadOnly ? current().host.disk.directory(dirname(path)) : null;

@@ -41,13 +41,6 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     focus: ["pods", "messages", "recover"],
     seed: 2009,
   },
-  {
-    id: "tools-cannot-read-a-database",
-    failure:
-      /\b50\b.*DT_RAFT_SNAPSHOT_MISSING|^honesty: dt backup save --data succeeded, but .*\b50\b/u,
-    focus: ["service", "recover"],
-    seed: 28,
-  },
 ];
 
 export function explains(

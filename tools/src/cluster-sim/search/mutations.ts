@@ -139,6 +139,16 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 1,
   },
   {
+    id: "tools-cannot-read-a-database",
+    patches: [
+      { file: "service/sqlite/offline-store.js", find: "records = recordsOf(db);", replace: "" },
+    ],
+    failure:
+      /\b50\b.*DT_RAFT_SNAPSHOT_MISSING|^honesty: dt backup save --data succeeded, but .*\b50\b/u,
+    focus: ["service", "recover"],
+    seed: 28,
+  },
+  {
     id: "a-plan-hides-its-loss",
     patches: [
       {
