@@ -198,12 +198,13 @@ test("a cut-off observer is reported by itself and by the voters", async () => {
 });
 
 // The previous test has stored the addresses in the log.
-test("commands name the cause when all addresses have changed", async () => {
+test("commands name the cause when each node knows only its own new address", async () => {
   await cluster.close();
   const ports = await freePorts(3);
-  for (const { configFile } of cluster.nodes) {
-    const moved = readFileSync(configFile, "utf8").replaceAll(/(?<=port: )\d+/gu, (old) =>
-      String(ports[cluster.nodes.findIndex(({ port }) => port === Number(old))] ?? old),
+  for (const [at, { configFile, port }] of cluster.nodes.entries()) {
+    const moved = readFileSync(configFile, "utf8").replaceAll(
+      `port: ${port}`,
+      `port: ${ports[at]}`,
     );
     writeFileSync(configFile, moved);
   }

@@ -84,6 +84,7 @@ export async function startServer(
         ...config,
         security,
         logger,
+        seeds: (config.seeds ?? []).concat(config.seed ?? []),
         ports: portsOf(config),
         advertised: { etcd: config.etcd?.advertise, kafka: config.kafka?.advertise },
         onFailed: onGroupFailed,

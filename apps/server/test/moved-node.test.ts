@@ -1,8 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
-import { RaftClient } from "@dt/raft";
+import { RaftAdmin, RaftClient, type Member } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import pino from "pino";
 import { scratchDirectory } from "@dt/test-kit/scratch";
@@ -14,6 +15,7 @@ import { loadConfig } from "../src/config/load-config.ts";
 import { ClusterAdmin } from "../src/index.ts";
 import { Security } from "../src/security/security.ts";
 import { startServer } from "../src/start-server.ts";
+import { selfSignedCertificate } from "./certificate.ts";
 import { startNodes } from "./monitored-nodes.ts";
 
 test("N13 every group finds a moved node once the cluster has its new address", async () => {
@@ -65,4 +67,34 @@ test("a new node at a reused address replaces nodes that are gone, but not one t
   const security = new Security(config.security);
   const nodeId = await allocateNodeId(config, security, pino({ level: "silent" }), signal);
   expect((await records.all()).get(nodeId)).toEqual({ host, port, replaces: [2], next: "vote" });
+});
+
+test("nodes with TLS store their new addresses, although they are not administrators", async () => {
+  const directory = scratchDirectory();
+  const { cert, key } = await selfSignedCertificate();
+  const secret = await makeScramSecret("secret", { iterations: 4096 });
+  const files = { users: `node ${secret}\nroot ${secret}\n`, password: "secret", cert, key };
+  Object.entries(files).forEach(([name, text]) => writeFileSync(join(directory, name), text));
+  const self = { user: "node", passwordFile: "password" };
+  const sections = {
+    tls: { certFile: "cert", keyFile: "key", caFile: "cert" },
+    auth: { usersFile: "users", self, members: ["scram:node"], admins: ["scram:root"] },
+  };
+  const rpc = { auth: scramCredentials("root", "secret"), tls: { ca: cert } };
+  for (const isMoved of [false, true]) {
+    const nodes = await startNodes(3, 3, sections, directory);
+    const endpoints = nodes.map(({ port }, at) => ({ nodeId: at + 1, host: "127.0.0.1", port }));
+    await using raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS, rpc });
+    const admin = new RaftAdmin(raft, 1);
+    if (!isMoved) {
+      await admin.changeMembers({ voters: endpoints.slice(0, 2), observers: endpoints.slice(2) });
+    }
+    await expect
+      .poll(
+        async () =>
+          (await raft.status(endpoints[2] as Member, TIMEOUT_MS)).groups[0]?.configuration,
+      )
+      .toMatchObject({ members: endpoints, voters: [1, 2], observers: [3] });
+    await Promise.all(nodes.map(({ server }) => server.close()));
+  }
 });

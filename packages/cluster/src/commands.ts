@@ -13,3 +13,5 @@ export const REPLICA_COMMANDS = { digest: 83 } as const;
 export const ACL_COMMANDS = { canI: 80, show: 81, change: 82 } as const;
 /** A command of the node. Every number is in use, so it shares that of `takeOver`, which belongs to the config group. */
 export const RECOVER_COMMAND = 95;
+/** One-way, between nodes. It is in the range of the Raft messages, which belong to groups. */
+export const ADDRESSES_COMMAND = 29;

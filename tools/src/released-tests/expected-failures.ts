@@ -4,6 +4,14 @@ const REWORDED = "it matches the wording of a text that 2cc2ba62 changed";
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
+    releases: ["715ebb5a"],
+    file: "apps/cli/test/health.test.ts",
+    tests: ["commands name the cause when all addresses have changed"],
+    kind: "corrected",
+    reason:
+      "a cluster stayed without a leader although every node was configured with the new addresses",
+  },
+  {
     releases: ["2cc2ba62", "b04252e8", "cddabb38"],
     file: "apps/cli/test/completion.test.ts",
     tests: ['completes "dt cluster re"'],

@@ -20,7 +20,7 @@ export async function resolveNodeIdentity(
   const { members, advertise, dataDir } = config;
   const identity = await readIdentity(fileSystem, dataDir);
   if (identity !== null) {
-    return asNode(config, identity.nodeId);
+    return { ...asNode(config, identity.nodeId), seeds: members };
   }
   const security = new Security(config.security);
   // A node without data cannot have been removed.

@@ -36,6 +36,8 @@ export interface ServerConfig extends NodeLabels {
   readonly rejoins?: boolean;
   /** Reaches any node of the cluster. A node without data asks it before it creates a cluster. */
   readonly seed?: HostPort;
+  /** With `node.id: auto`, the addresses of the initial members. Other nodes may have taken their places. @internal */
+  readonly seeds?: readonly HostPort[];
   /** See `NodeOptions.deleteMovedReplicas` of `dt/cluster`. */
   readonly deleteMovedReplicas?: boolean;
   /** The initial voters of a new cluster, including this node. Empty for a joining node. */

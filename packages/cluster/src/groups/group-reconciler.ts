@@ -6,7 +6,14 @@ import type { MetadataSource } from "../metadata/local-metadata.ts";
 import type { GroupRecords } from "./group-records.ts";
 import type { HostedGroups } from "./hosted-groups.ts";
 import type { MovedReplicas } from "./moved-replicas.ts";
-import { areSameNodes, nextMembers, nextWitness } from "./next-members.ts";
+import {
+  areSameNodes,
+  hasMoved,
+  nextMembers,
+  nextWitness,
+  sharesAddress,
+  withAddresses,
+} from "./next-members.ts";
 import { nextStep, type SeenEntry, type Step, type GroupRecord } from "./next-step.ts";
 
 /** The phase of a replica on a node. */
@@ -566,8 +573,10 @@ export class GroupReconciler {
       replica.change = { wanted: members, abort };
       replica.hasChangedMembers = true;
       try {
-        const known = group.configuration.members;
-        const all = next.map((id) => this.#addressIn(known, id) ?? this.#memberOf(groupId, id));
+        const known = this.#addressesOf(group.configuration);
+        const all = next.map(
+          (id) => known.find(({ nodeId }) => nodeId === id) ?? this.#memberOf(groupId, id),
+        );
         // A node that replaces a lost disk has the address of the old member, and is added after
         // that member is removed.
         const voters = all.filter((one) => !known.some((other) => sharesAddress(one, other)));
@@ -612,26 +621,18 @@ export class GroupReconciler {
     witness: number | undefined,
   ): readonly number[] | null {
     const replicas = replicasOf(configuration);
-    const { members } = configuration;
-    const known = members.filter(({ nodeId }) => replicas.includes(nodeId));
-    const hasMoved = known.some((member) => this.#addressIn(members, member.nodeId) !== member);
+    // Addresses change first, because a new replica may have the former address of another.
+    if (this.#addressesOf(configuration).some((each) => hasMoved(each, configuration.members))) {
+      return replicas;
+    }
     const next = nextStepOf(configuration, wanted, witness, this.#parts.nodeId);
-    return next ?? (hasMoved || configuration.observers.length > 0 ? replicas : null);
+    return next ?? (configuration.observers.length > 0 ? replicas : null);
   }
 
-  /**
-   * The address of a group member according to the cluster. Falls back to the address in the group if the node
-   * has left the cluster, or if another member still has its new address. Null for a non-member.
-   */
-  #addressIn(members: readonly Member[], id: number): Member | null {
-    const known = members.find(({ nodeId }) => nodeId === id) ?? null;
-    const address = this.#parts.source.member(id);
-    const hasMoved =
-      known !== null &&
-      address !== null &&
-      !isSameAddress(known, address) &&
-      !members.some((other) => sharesAddress(address, other));
-    return hasMoved ? address : known;
+  /** A group's members at the addresses that the cluster has for them. */
+  #addressesOf({ members }: Configuration): Member[] {
+    const wanted = members.flatMap(({ nodeId }) => this.#parts.source.member(nodeId) ?? []);
+    return withAddresses(members, wanted);
   }
 
   /** Throws DT_SERVER_GROUP_INVALID for a node that is not in this cluster. */
@@ -680,13 +681,4 @@ function isPair(configuration: Configuration): boolean {
 /** The voters that store the log. */
 function replicasOf({ voters, witnesses = [] }: Configuration): readonly number[] {
   return voters.filter((id) => !witnesses.includes(id));
-}
-
-/** Whether two different nodes have the same address. */
-function sharesAddress(one: Member, other: Member): boolean {
-  return one.nodeId !== other.nodeId && isSameAddress(one, other);
-}
-
-function isSameAddress(one: Member, other: Member): boolean {
-  return one.host === other.host && one.port === other.port;
 }

@@ -1,4 +1,4 @@
-import type { Configuration } from "@dt/raft";
+import type { Configuration, Member } from "@dt/raft";
 
 /**
  * The next voters of a group on its way to `wanted`: one node is added, removed or replaced. Null when there is nothing
@@ -34,4 +34,25 @@ export function nextWitness(
 /** Ignores the order. */
 export function areSameNodes(some: readonly number[], others: readonly number[]): boolean {
   return some.length === others.length && some.every((id) => others.includes(id));
+}
+
+/** Whether `members` has the node at another address. */
+export function hasMoved(node: Member, members: readonly Member[]): boolean {
+  return members.some((each) => each.nodeId === node.nodeId && !isSameAddress(each, node));
+}
+
+/** Gives the members their `wanted` addresses, except those that another member keeps. Members can swap addresses. */
+export function withAddresses(members: readonly Member[], wanted: readonly Member[]): Member[] {
+  const next = members.map((each) => wanted.find(({ nodeId }) => nodeId === each.nodeId) ?? each);
+  const free = wanted.filter((one) => !next.some((other) => sharesAddress(one, other)));
+  return free.length === wanted.length ? next : withAddresses(members, free);
+}
+
+/** Whether two different nodes have the same address. */
+export function sharesAddress(one: Member, other: Member): boolean {
+  return one.nodeId !== other.nodeId && isSameAddress(one, other);
+}
+
+function isSameAddress(one: Member, other: Member): boolean {
+  return one.host === other.host && one.port === other.port;
 }

@@ -104,7 +104,7 @@ export class NodeClient {
     return client;
   }
 
-  /** Must be called after the credentials change. */
+  /** Must be called after the credentials or all addresses change. */
   reload(): void {
     this.#delegates.clear();
     for (const raft of this.#takeClients()) {

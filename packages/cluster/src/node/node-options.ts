@@ -58,6 +58,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly listen?: HostPort | undefined;
   /** The address at which other nodes reach this one. Default: its address in `members`, or else `listen`. */
   readonly advertise?: HostPort | undefined;
+  /** Addresses of other nodes, besides `members`. This node looks for its cluster there after all addresses have changed. Default: none. */
+  readonly seeds?: readonly HostPort[] | undefined;
   /** The group kinds that this node can host besides `tree` and `flat`, by name. */
   readonly kinds?: Readonly<Record<string, GroupKind>> | undefined;
   /**

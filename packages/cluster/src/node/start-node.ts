@@ -60,6 +60,7 @@ import { addWitnessService } from "../witness/witness-service.ts";
 import { Announcer } from "../zones/announcer.ts";
 import { encodeNodeEntry, labelsOf } from "../zones/labels.ts";
 import { assertNotAbandoned, readAbandoned, recordOwnAbandonment } from "./abandoned-nodes.ts";
+import { AddressChange } from "./address-change.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import { Drain } from "./drain.ts";
 import { groupOptionsOn } from "./group-limits.ts";
@@ -188,6 +189,7 @@ function resolve(options: NodeOptions<unknown>) {
     storage: resolveFileLogOptions(options.storage ?? {}),
     security: options.security ?? NO_SECURITY,
     restart: options.recovery?.restart,
+    seeds: options.seeds ?? [],
     ports: options.ports ?? [],
     advertised: options.advertised ?? {},
     auditRetentionMs: options.auditRetentionMs ?? 0,
@@ -211,6 +213,7 @@ class NodeHost {
   #hosted: HostedGroups | null = null;
   #metadata: LocalMetadata | null = null;
   #announcer: Announcer | null = null;
+  #addresses: AddressChange | null = null;
   #storedAcl: StoredAcl | null = null;
   #audit: AuditTrail | null = null;
   #closing: Promise<void> | null = null;
@@ -285,7 +288,7 @@ class NodeHost {
   async openConfigGroup(recoveryProblem: string): Promise<OpenNode> {
     const { node } = this;
     const { raft, directory, client, guard, check } = node;
-    const { identity, labels, storage, security, kinds, logger, onFailed } = this.#settings;
+    const { identity, labels, storage, security, kinds, logger, seeds, onFailed } = this.#settings;
     const { nodeId, members } = identity;
     const space = this.#space;
     const abandoned = await readAbandoned(directory.path, directory.fileSystem).catch(
@@ -301,7 +304,9 @@ class NodeHost {
     let onApplied = (): void => {};
     const onRecovery = logRecovery(logger, CONFIG_GROUP_ID);
     let log = directory.log(CONFIG_GROUP_ID, { ...storage, onRecovery });
-    const peers = [...members, ...(await this.#storedMembers.read())];
+    const lastKnown = await this.#storedMembers.read();
+    const peers = [...members, ...lastKnown];
+    this.#addresses = new AddressChange({ ...node, logger, seeds, lastKnown });
     const served: ServedGroup<KvResult> = {
       groupId: CONFIG_GROUP_ID,
       stateMachine,
@@ -327,6 +332,7 @@ class NodeHost {
       snapshots = directory.snapshots(CONFIG_GROUP_ID);
       return raft.addGroup({ ...served, log, snapshots });
     });
+    await this.#addresses.check();
     await this.#members.start(raft, group);
     const commands = raft.commands(CONFIG_GROUP_ID);
     const auditLogger = node.loggerFor("audit");
@@ -507,6 +513,7 @@ class NodeHost {
     this.#announcer?.close();
     this.#members.close();
     check.close();
+    await this.#addresses?.close();
     await this.#space.close();
     await this.#scrubber?.close();
     // Other nodes take over leadership first, so that no client waits for an election.

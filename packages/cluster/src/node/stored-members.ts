@@ -5,7 +5,9 @@ import { readText, writeText } from "@dt/raft-log-file/internal";
 import * as z from "zod";
 
 const NAME = "members.json";
-const MEMBERS = z.array(z.object({ nodeId: z.int(), host: z.string(), port: z.int() }));
+export const MEMBERS: z.ZodType<Member[]> = z.array(
+  z.object({ nodeId: z.int(), host: z.string(), port: z.int() }),
+);
 
 /**
  * A copy of the cluster's nodes outside the log of the config group. A node that cannot open that log asks them for a

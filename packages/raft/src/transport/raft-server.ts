@@ -415,6 +415,11 @@ export class RaftServer {
     return this.#config.members;
   }
 
+  /** This node at the address that it announces. @internal */
+  get advertised(): Member {
+    return { nodeId: this.nodeId, ...this.#self.address };
+  }
+
   /** Returns the hosted group with this id, or null. */
   group(groupId: number): RaftGroup<never> | null {
     const hosted = this.#hosted.get(groupId);

@@ -42,6 +42,7 @@ const PASSED = [
   "security",
   "logger",
   "onFailed",
+  "seeds",
   "zone",
   "machine",
 ] as const;

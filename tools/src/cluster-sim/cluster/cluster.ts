@@ -36,6 +36,8 @@ export class Cluster {
   machines: Machine[] = [];
   /** `cluster.members` of the configuration. */
   initialMembers: readonly Machine[] = [];
+  /** `cluster.seed` of the configuration. Pods have the Service by default. */
+  seed: Machine | undefined;
   maxLevel: number | undefined;
   /** The faults in effect. */
   readonly faults: Set<{ readonly name: string; readonly victims: readonly Machine[] }> = new Set();
@@ -89,6 +91,7 @@ export class Cluster {
       cluster: {
         id: CLUSTER_ID,
         ...(hasPods && { seed: { host: SERVICE, port: PORT } }),
+        ...(this.seed && { seed: { host: this.seed.name, port: PORT } }),
         ...(hasPods || this.initialMembers.includes(machine) ? { members } : { join: true }),
       },
       node: {

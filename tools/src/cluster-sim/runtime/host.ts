@@ -4,7 +4,7 @@ import type { World } from "./world.ts";
 /** A computer with a name, an address, a clock and a disk. */
 export class Host {
   readonly world: World;
-  readonly name: string;
+  name: string;
   readonly address: string;
   readonly processes: Set<{ kill(): void }> = new Set();
   /** By port, or by the inode of a Unix socket. */

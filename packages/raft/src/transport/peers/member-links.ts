@@ -87,6 +87,10 @@ export class MemberLinks {
   readonly counters: Counters = new Counters();
   /** See `RaftTransport.hasOneClock`. */
   hasOneClock: boolean;
+  /** Returns further addresses to try for an unreachable member. */
+  candidates: (nodeId: NodeId) => readonly Member[] = () => [];
+  /** A member has rejected this node's data directory. Copies must not find each other, and form a second cluster beside it. */
+  #isCopy = false;
   readonly #config: MemberLinksConfig;
   readonly #logger: Logger;
   readonly #events: LinkEvents;
@@ -128,6 +132,11 @@ export class MemberLinks {
       }
     }
     return null;
+  }
+
+  /** The connected nodes, at the addresses that work. */
+  reached(): Member[] {
+    return this.#links.flatMap(({ member, client }) => (client.isConnected ? member : []));
   }
 
   /** The members that are disconnected because either side rejected the other. */
@@ -282,13 +291,13 @@ export class MemberLinks {
     await Promise.all(this.#closing);
   }
 
-  /** Tries the member's next address, among those from its groups and the one that it announced. */
+  /** Tries the member's next address, among those from its groups, the one that it announced, and the candidates. */
   #tryElsewhere(link: MemberLink): void {
     const { nodeId } = link.member;
-    const known = this.#addresses.of(nodeId);
-    const announced = this.#announced.get(nodeId);
-    const isNew = announced !== undefined && !known.some((each) => isSameAddress(each, announced));
-    const addresses = isNew ? [...known, announced] : known;
+    const addresses = this.#addresses
+      .of(nodeId)
+      .concat(this.#announced.get(nodeId) ?? [], this.#isCopy ? [] : this.candidates(nodeId))
+      .filter((one, at, all) => all.findIndex((other) => isSameAddress(one, other)) === at);
     const at = addresses.findIndex((knownAddress) => isSameAddress(knownAddress, link.member));
     const next = addresses[(at + 1) % addresses.length];
     if (next !== undefined && performance.now() - link.sinceMs >= TRY_MS) {
@@ -392,6 +401,8 @@ export class MemberLinks {
       if (fault.code === "DT_RPC_CONNECT") {
         this.#events.onRefused?.(peer, fault.errno);
       }
+      this.#isCopy ||=
+        fault.code === "DT_RPC_REFUSED" && fault.remoteCode === "DT_RAFT_WRONG_STORE";
       if (!link.isGuest && this.#links.includes(link)) {
         this.#tryElsewhere(link);
       }

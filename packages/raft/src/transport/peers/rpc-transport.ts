@@ -241,6 +241,11 @@ export class RpcTransport implements RaftTransport {
     return this.#links.levelOf(member);
   }
 
+  /** @internal */
+  get links(): MemberLinks {
+    return this.#links;
+  }
+
   /** The counters of this node's outgoing connections. */
   get dialed(): Counters {
     return this.#links.counters;

@@ -1,0 +1,73 @@
+import { cpSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { RaftAdmin } from "@dt/raft";
+import { adoptCopy } from "@dt/raft-log-file";
+import { until } from "@dt/test-kit";
+import { expect, test, vi } from "vitest";
+import { AddressChange } from "../src/node/address-change.ts";
+import { Site } from "./disaster.kit.ts";
+import { newMembers } from "./own-kinds.kit.ts";
+
+/** Returns a stopped cluster with the addresses in its log, and adopted copies of its nodes at other addresses. */
+async function copiedSite(count: number): Promise<[Site, Site]> {
+  const site = await Site.start(count);
+  await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
+  await site.tree(2).put("kept", "1");
+  const [absent, ...members] = await newMembers(count + 1).then((all) => all.toReversed());
+  for (const observers of [absent === undefined ? [] : [absent], []]) {
+    await new RaftAdmin(site.client(), 1).changeMembers({ voters: site.members, observers });
+  }
+  await site.replicated(1);
+  await Promise.all(members.map(({ nodeId }) => site.node(nodeId).configGroup.takeSnapshot()));
+  await site.stop();
+  const copy = new Site(members.toReversed());
+  for (const { nodeId } of members) {
+    cpSync(site.dataDir(nodeId), copy.dataDir(nodeId), { recursive: true });
+    await adoptCopy(copy.dataDir(nodeId));
+  }
+  return [site, copy];
+}
+
+async function expectStored(site: Site, nodeId: number): Promise<void> {
+  const stored = (groupId: number) => new Set(site.group(nodeId, groupId)?.configuration.members);
+  await expect.poll(() => stored(1)).toEqual(new Set(site.members));
+  await expect.poll(() => stored(2)).toEqual(new Set(site.some([1, 2, 3])));
+}
+
+test("a majority serves at new addresses before the last node starts", async () => {
+  const [, moved] = await copiedSite(3);
+  await moved.start(3, 1);
+  const { client } = moved.node(1);
+  const before = client.tree;
+  expect(await moved.tree(2).get("kept")).not.toBeNull();
+  await moved.start(2);
+  await expectStored(moved, 2);
+  await until("a client with the new addresses", () => client.tree !== before);
+  await client.tree.put("later", "1");
+});
+
+test("one node that is given all new addresses suffices", async () => {
+  const [, moved] = await copiedSite(5);
+  using check = vi.spyOn(AddressChange.prototype, "check");
+  for (const { nodeId, host, port } of moved.some([1, 2, 3])) {
+    moved.options = { members: [], listen: { host, port } };
+    await moved.start(nodeId);
+  }
+  (check.mock.contexts[0] as AddressChange).given = moved.members;
+  await expectStored(moved, 3);
+});
+
+test.each([
+  ["their own", [1, 2, 3]],
+  ["some original", [2, 3]],
+])("copies that list %s addresses elect no leader beside the originals", async (_, ids) => {
+  const [site, drill] = await copiedSite(3);
+  await site.start(1, 2, 3);
+  await until(() => [1, 2, 3].every((id) => site.node(id).raft.transport.links.reached()[1]));
+  const originals = site.members.filter(({ nodeId }) => !ids.includes(nodeId));
+  drill.options = { members: [...originals, ...drill.some(ids)] };
+  await drill.start(2, 3);
+  await sleep(3000);
+  expect([2, 3].flatMap((id) => drill.node(id).raft.transport.links.reached())).toEqual([]);
+  await expectStored(site, 1);
+});
