@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { formatAddress, type Cluster } from "@dt/server";
@@ -136,11 +137,11 @@ it("saves a cluster of a later feature level, and reports the same omissions", a
     "--endpoints",
     old.endpoints,
   ];
-  // The command of this build, with one level less than the nodes.
+  // The command of this build, with a level below that of every snapshot.
   const program = `
     (await import("node:module")).registerHooks({ load(url, context, next) {
       const loaded = next(url, context);
-      return url.endsWith("/level-payload.js") ? { ...loaded, source: String(loaded.source).replace("KNOWN_LEVEL =", "$& -1 +") } : loaded;
+      return url.endsWith("/level-payload.js") ? { ...loaded, source: String(loaded.source).replace("KNOWN_LEVEL =", "$& -2 +") } : loaded;
     } });
     const { main } = await import(${JSON.stringify(new URL("../src/main.js", import.meta.url))});
     await main(${JSON.stringify(argv)});
@@ -158,4 +159,6 @@ it("saves a cluster of a later feature level, and reports the same omissions", a
     cwd: directory,
   });
   expect(JSON.parse(verified.stdout)).toMatchObject({ state: "good", leftOutMessages });
+  // The command of 0.5.0 needs the header of a partition's snapshot to have level 5.
+  expect(readFileSync(join(directory, "later.backup")).includes("DTSN\0\x02\0\x05")).toBe(true);
 });

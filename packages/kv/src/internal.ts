@@ -37,4 +37,4 @@ export { headerOf } from "./command/header.ts";
 export { encodeTxns } from "./command/txn/txn-request.ts";
 export { observeWrites, type ObservedWrite, type OnOutcome } from "./server/observed-writes.ts";
 export { MAX_TXN_OPERATIONS } from "./command/txn/txn-numbers.ts";
-export { historyRevision } from "./store/new-history.ts";
+export { hasShortRevisions, historyRevision } from "./store/new-history.ts";

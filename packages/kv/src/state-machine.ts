@@ -162,7 +162,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
   /** @internal */
   startHistory({ level, timestampMs }: HistoryStart): void {
     if (level >= NEW_HISTORY_LEVEL) {
-      startNewHistory([this.tree, this.directory], timestampMs);
+      startNewHistory([this.tree, this.directory], timestampMs, level);
     }
   }
 

@@ -16,3 +16,4 @@ export { continues, isIntactAt } from "./node/recovery/recover-state.ts";
 export { LOG_START_ID } from "./core/replication/snapshotting.ts";
 export { asGroupRejection } from "./client/call/group-rejection.ts";
 export { LevelFault } from "./node/snapshots/restore-snapshot.ts";
+export { relabelSnapshot } from "./node/snapshots/envelope.ts";

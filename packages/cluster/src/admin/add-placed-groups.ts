@@ -47,6 +47,6 @@ export async function addPlacedGroups(
         return { kind, members, replicas: size, awaited, topic, leaderZones, hasWitness };
       },
     );
-  });
+  }, topic);
   return added.map(({ groupId }) => groupId);
 }

@@ -47,8 +47,8 @@ export function readHistory(text: string, restored: RestoredCluster): Buffer {
  * Returns the lowest revision of a restored tree whose highest revision was `revision`. The result is the same on
  * every node. It exceeds the revisions of all earlier histories, including those written after the backup.
  */
-export function firstRevision(history: Buffer, revision: number): number {
-  return historyRevision(revision, startOf(history));
+export function firstRevision(history: Buffer, revision: number, isShort: boolean = false): number {
+  return historyRevision(revision, startOf(history), isShort);
 }
 
 /** The time of the first node's restore. */

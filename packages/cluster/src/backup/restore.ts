@@ -1,9 +1,11 @@
 import { resolve } from "node:path";
 import { moveRevisions, type TreeSurvey } from "@dt/kv";
+import { hasShortRevisions } from "@dt/kv/internal";
 import { encodeConfigPayload, renewSnapshot, type Member, type RenewState } from "@dt/raft";
 import { historyTerm, LOG_START_ID, NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { argumentError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
+import { FLAT_KIND } from "../metadata/names.ts";
 import { requireQueue } from "../recovery/offline-kinds.ts";
 import { firstRevision, newHistory, readHistory, startOf } from "./history.ts";
 import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./new-directory.ts";
@@ -62,7 +64,14 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
     members.map((member) => member.nodeId),
     new Set(scan.others.map((group) => group.saved.newest.head.groupId)),
   );
-  const restored = { digest: scan.digest, cluster: clusterId, members, groups: [...placed] };
+  // Version 0.5.0 restores a flat store differently, so it must reject the history id.
+  const flat = [...placed.values()].filter(({ kind }) => kind === FLAT_KIND);
+  const restored = {
+    digest: scan.digest,
+    cluster: clusterId,
+    members,
+    groups: [...placed, ...flat],
+  };
   const historyId =
     options.history === undefined
       ? newHistory(restored, Date.now())
@@ -95,7 +104,8 @@ function withFirstTerms(
     Array.from(placed, ([groupId, entry]) => {
       const { tree = null, term = 0 } = scanned.get(groupId) ?? {};
       const firstTerm = historyTerm(Math.max(term, entry.firstTerm ?? 0), startOf(historyId));
-      return [groupId, tree === null ? { ...entry, firstTerm } : entry];
+      const lost = scanned.has(groupId) ? {} : { emptiedMs: startOf(historyId) };
+      return [groupId, tree === null ? { ...entry, firstTerm, ...lost } : entry];
     }),
   );
 }
@@ -109,12 +119,15 @@ function groupsOf(
 ): NewGroupData[] {
   const newGroup = (group: ScannedGroup, entry: GroupEntry | null): NewGroupData => {
     const { saved, level, tree, partition } = group;
-    const term = Math.max(group.term, entry?.firstTerm ?? 0);
+    const isFlat = tree !== null && entry?.kind === FLAT_KIND;
+    const firstTerm = isFlat ? flatTerm(group.term, historyId) : (entry?.firstTerm ?? 0);
+    const term = Math.max(group.term, firstTerm);
     const { groupId, meta } = saved.newest.head;
     const edit = entry === null ? (key: string) => restoredValue(placed, key) : undefined;
     const renew = (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> => {
       if (tree !== null) {
-        return moveRevisions(chunks, distanceOf(tree, historyId), level, edit);
+        const isShort = hasShortRevisions(isFlat, level, tree.highestRevision);
+        return moveRevisions(chunks, distanceOf(tree, historyId, isShort), level, edit);
       }
       const isEmptied = partition !== null && saved.parts.length === 1;
       return isEmptied ? requireQueue(options).withoutMessages(chunks, meta.index) : chunks;
@@ -134,6 +147,8 @@ function groupsOf(
     const log = new RenewedLog(
       historyId,
       hasConfiguration ? firstConfiguration(voters, history) : null,
+      // A gap between the terms of the snapshot and the next entry would move the revisions again.
+      isFlat && hasConfiguration ? term : 0,
     );
     const parts = renewParts(saved, log, appliesLog ? null : renew);
     return { groupId, entry, level, term, parts, began: hasConfiguration ? [] : voters };
@@ -143,6 +158,12 @@ function groupsOf(
     return entry?.members.includes(options.nodeId) ? [newGroup(group, entry)] : [];
   });
   return [newGroup(first, null), ...own];
+}
+
+/** Clients of etcd reject a term that has fallen. This one stays with the clock if it can, so that a later restore exceeds it. */
+function flatTerm(term: number, historyId: Buffer): number {
+  const fromClock = historyTerm(0, startOf(historyId));
+  return fromClock > term ? fromClock : historyTerm(term, 0);
 }
 
 function underReplicated(placed: ReadonlyMap<number, GroupEntry>): RestoredNode["underReplicated"] {
@@ -173,11 +194,11 @@ async function* renewParts(
 /** Keys from before a recovery are further behind than this. Moving them past all revisions would put the tree ahead of the clock. */
 const MAX_REVISION_SPAN = 1e6;
 
-function distanceOf(tree: TreeSurvey, historyId: Buffer): number {
+function distanceOf(tree: TreeSurvey, historyId: Buffer, isShort: boolean = false): number {
   const { revision, directory, highestRevision, lowestRevision } = tree;
   const isWide = highestRevision - lowestRevision > MAX_REVISION_SPAN;
   const lowest = isWide ? Math.min(revision, directory.revision) : lowestRevision;
-  return firstRevision(historyId, highestRevision) - lowest;
+  return firstRevision(historyId, highestRevision, isShort) - (isShort ? revision : lowest);
 }
 
 /** The first node creates the history id and the others must pass it, so that two restores cannot be mixed. */

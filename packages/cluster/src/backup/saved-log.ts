@@ -45,11 +45,13 @@ export class RenewedLog {
   /** For a log that starts with a snapshot. Null leaves the configuration to the initial members. */
   readonly #membership: Buffer | null;
   readonly #firstChain: number;
+  readonly #minTerm: number;
   #chain = 0;
   /** Index of the configuration entry, or 0 before the first part. */
   #membershipIndex = 0;
 
-  constructor(historyId: Buffer, membership: Buffer | null) {
+  constructor(historyId: Buffer, membership: Buffer | null, minTerm: number = 0) {
+    this.#minTerm = minTerm;
     this.#firstChain = crc32(historyId, 0, historyId.length);
     this.#membership = membership;
   }
@@ -66,7 +68,7 @@ export class RenewedLog {
     return {
       id: `${index}-${chain.toString(16).padStart(8, "0")}-0`,
       index,
-      term,
+      term: Math.max(term, this.#minTerm),
       chain,
       timestampMs,
       membership: this.#membership ?? Buffer.alloc(0),

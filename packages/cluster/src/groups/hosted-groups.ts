@@ -189,7 +189,7 @@ export class HostedGroups {
         log,
         snapshots,
         options: this.#optionsOf(groupId, entry),
-        firstTerm: entry.firstTerm,
+        firstTerm: entry.firstTerm ?? entry.creationTerm,
         firstLeader: firstLeader ?? undefined,
         // Every node supports the config group's feature level. A higher one would lock out a slow
         // node during a rolling upgrade.

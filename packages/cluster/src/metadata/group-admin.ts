@@ -16,6 +16,7 @@ import {
   type LabelsByNode,
   type Topology,
 } from "../zones/labels.ts";
+import { CREATION_TERM_LEVEL, creationTermOf, KEPT_DELETED } from "./creation-term.ts";
 import {
   checkGroupEntry,
   decodeGroupEntry,
@@ -56,6 +57,8 @@ export interface NewGroup {
   readonly leaderZones?: readonly string[] | undefined;
   /** The unavailable nodes. Those in `members` start their replicas when they return, and the others get the missing ones. @internal */
   readonly awaited?: readonly number[];
+  /** See `creationTermOf`. @internal */
+  readonly creationTerm?: number | undefined;
 }
 
 /** The properties of a group that can be changed while it runs. */
@@ -99,8 +102,6 @@ const PAUSE_MS = 100;
 const RESPONSE_MS = 2000;
 /** The time to wait for a group's leader before its nodes are queried individually. */
 const LEADER_MS = 500;
-/** The number of deleted partitions whose entries stay, so that coordinators see them. */
-const KEPT_DELETED = 1000;
 /** Below this feature level, nodes and coordinators have not cleaned up after deleted partitions. */
 const FORGET_LEVEL = 5;
 
@@ -294,14 +295,18 @@ export class GroupAdmin {
       voters: readonly number[],
       unreachable: readonly number[],
     ) => readonly NewGroup[],
+    topic?: string,
   ): Promise<ListedGroup[]> {
     const timeoutMs = this.#timeoutMs;
-    const [{ configuration }, listed] = await Promise.all([
+    const [{ configuration, level }, listed] = await Promise.all([
       new RaftAdmin(this.#raft, CONFIG_GROUP_ID).status({ timeoutMs }),
       whenSupported(timeoutMs, () => this.list()),
     ]);
     const { members = [], voters = [] } = configuration ?? {};
-    const firstId = Math.max(idAfter(listed), idAfterLost(listed, configuration?.history));
+    const lostId = idAfterLost(listed, configuration?.history);
+    const firstId = Math.max(idAfter(listed), lostId);
+    const hasTerm = topic !== undefined && level >= CREATION_TERM_LEVEL;
+    const creationTerm = hasTerm ? await creationTermOf(topic, listed, lostId > 0) : undefined;
     const responses = await askNodes(
       this.#raft,
       members,
@@ -336,7 +341,8 @@ export class GroupAdmin {
         : checkNewGroup({ ...group, groupId: firstId + at }, null, responses),
     );
     return Promise.all(
-      groups.map(async (group, at): Promise<ListedGroup> => {
+      groups.map(async (planned, at): Promise<ListedGroup> => {
+        const group = { ...planned, creationTerm };
         const groupId = firstId + at;
         if (taken.has(groupId)) {
           return this.add(group);
@@ -676,6 +682,7 @@ function newEntry(
     leaderZones,
     hasWitness = false,
     awaited,
+    creationTerm,
   }: NewGroup,
   previous: number | null,
 ): GroupEntry {
@@ -690,6 +697,7 @@ function newEntry(
     incarnation: Math.max(Date.now(), (previous ?? 0) + 1),
     ...(previous === null ? {} : { previous }),
     ...(topic === undefined ? {} : { topic }),
+    ...(creationTerm === undefined ? {} : { creationTerm }),
     ...(leaderZones && { leaderZones }),
     ...awaiting(members, replicas, awaited),
     ...(hasWitness ? { witness: FIRST_WITNESS } : {}),

@@ -56,6 +56,10 @@ const ENTRY = z
     incarnation: z.int().min(1),
     /** The term in which a group starts if it replaces one whose data is lost. */
     firstTerm: z.int().min(1).optional(),
+    /** The time at which the group last started empty because its data was lost. */
+    emptiedMs: z.int().min(0).optional(),
+    /** The term in which a partition starts if its topic's name may have been used before. */
+    creationTerm: z.int().min(1).optional(),
     /** The previous incarnation, which was removed. */
     previous: z.int().min(1).optional(),
   })

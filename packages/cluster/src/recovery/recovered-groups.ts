@@ -57,7 +57,8 @@ export function recoveredEntry(entry: GroupEntry, members: readonly number[]): G
 export function restartedEntry(entry: GroupEntry, nodeId: number): GroupEntry {
   const incarnation = Math.max(Date.now(), entry.incarnation + 1);
   const firstTerm = historyTerm(entry.firstTerm ?? 0, Date.now());
-  return { ...recoveredEntry(entry, [nodeId]), founders: [nodeId], incarnation, firstTerm };
+  const start = { founders: [nodeId], incarnation, firstTerm, emptiedMs: Date.now() };
+  return { ...recoveredEntry(entry, [nodeId]), ...start };
 }
 
 /** The log entry of the config group that stores a group entry. */

@@ -95,3 +95,17 @@ test("the golden snapshot of feature level 5 keeps the revision and the lease of
     [[60_000, false]],
   );
 });
+
+test.for([
+  { isFlat: true, levels: [5], revision: 1_798_761_600_000_000 },
+  { isFlat: true, levels: [6], revision: 3_153_600_000_000 },
+  { isFlat: true, levels: [5, 6], revision: 1_798_761_660_000_000 },
+  { isFlat: false, levels: [6], revision: 1_798_761_600_000_000 },
+])("new histories replay to the golden revision: %j", ({ isFlat, levels, revision }) => {
+  const machine = isFlat ? KvStateMachine.flat() : new KvStateMachine();
+  for (const [minute, level] of levels.entries()) {
+    const timestampMs = Date.UTC(2027, 0, 1, 0, minute);
+    machine.startHistory({ index: 1, term: 2 ** 24, timestampMs, level, isLate: false });
+  }
+  assert.equal(machine.tree.revision, revision);
+});

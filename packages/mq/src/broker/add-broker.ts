@@ -44,8 +44,9 @@ export function addBroker(node: OpenNode): Broker {
   addHistoriesCommand(node, topics);
   addSchedules(node, topics);
   auditSchedules(node);
-  const coordinator: GroupKind = (): GroupParts => {
+  const coordinator: GroupKind = (_groupId, { emptiedMs = -Infinity }): GroupParts => {
     const parts = coordinatorParts(topics, groupGuard(guard));
+    parts.stateMachine.emptiedMs = emptiedMs;
     return {
       ...parts,
       commands: (table, group: Parameters<typeof parts.commands>[1]) => {

@@ -100,6 +100,10 @@ export async function publishHistories(
       state.histories = state.histories.length === 0 ? published : state.histories;
       return;
     }
+    // A new partition can have a leader before its topic lists it.
+    for (let waitMs = 5; topics.nameOf(groupId) === "" && isLeading(); waitMs *= 1.5) {
+      await sleep(Math.min(waitMs, RETRY_MS), null, { ref: false });
+    }
     try {
       await node.client.raft.call(
         MqCommand.histories,

@@ -3,7 +3,7 @@ import type { ClassicGeneration } from "./classic-group.ts";
 import { isReplaced } from "./member-id.ts";
 import { matcherOf } from "./topic-names.ts";
 
-const FORGET_AFTER_MS = 7 * 24 * 3_600_000;
+export const FORGET_AFTER_MS: number = 7 * 24 * 3_600_000;
 
 /** A member's assignment. */
 export interface Shares {
@@ -44,6 +44,8 @@ export interface GroupPosition {
   readonly groupId?: number;
   /** The history of the partition that the offset belongs to. Default: the first. @internal */
   readonly historyTerm?: number;
+  /** Replaces an offset that the coordinator may have lost. The group continues at the first retained message. @internal */
+  readonly isLost?: boolean;
 }
 
 /** The partitions that one member owns. */

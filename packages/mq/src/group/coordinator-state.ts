@@ -18,6 +18,8 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
   readonly groups = new Map<string, ConsumerGroup>();
   /** Called after entries that may have changed an assignment. It must only schedule work. */
   onChange: (() => void) | null = null;
+  /** When the coordinator started empty because its data was lost. It comes from the cluster metadata. @internal */
+  emptiedMs: number = -Infinity;
 
   applyBatch(entries: EntryCursor, results: GroupOutcome[]): void {
     let isReassigned = false;

@@ -15,7 +15,7 @@ import { readPartitionName, type PartitionName } from "./assign.ts";
 import { ClassicHandler } from "./classic-handler.ts";
 import type { ClassicRequest } from "./classic-requests.ts";
 import { compactGeneration } from "./compact-generation.ts";
-import { ConsumerGroup } from "./consumer-group.ts";
+import { ConsumerGroup, FORGET_AFTER_MS } from "./consumer-group.ts";
 import type { CoordinatorState } from "./coordinator-state.ts";
 import {
   DELETE_OFFSETS_LEVEL,
@@ -78,6 +78,8 @@ const REBALANCING: ReadonlySet<GroupChange["kind"]> = new Set(["join", "leave", 
 const MAX_REBALANCES = 4;
 /** The offsets of deleted partitions in one entry. */
 const MAX_PRUNED = 100;
+/** Clients of earlier versions ignore `isLost`, and need this metadata for `latest`: see `GroupStart`. */
+const LOST_POSITION = { offset: 0, metadata: "dt-latest:0", isLost: true };
 
 /**
  * Serves the consumer groups of one raft group on its leader. Heartbeat times are not replicated,
@@ -585,9 +587,17 @@ export class Coordinator {
     partitions: readonly PartitionName[],
   ): readonly GroupDescription[] {
     const known = this.#find(group);
-    return known === null
+    const positions = new Map(known === null ? [] : this.#positionsOf(known, partitions));
+    // A group whose offsets are lost looks like a new one, until those offsets would have expired.
+    const { emptiedMs } = this.#state;
+    if (timeOf(this.#group) - emptiedMs < Math.max(known?.forgetAfterMs ?? 0, FORGET_AFTER_MS)) {
+      for (const name of partitions.filter((each) => !positions.has(each))) {
+        positions.set(name, this.#rewinder.current(name, LOST_POSITION));
+      }
+    }
+    return known === null && positions.size === 0
       ? []
-      : [{ group, members: [], positions: this.#positionsOf(known, partitions), classic: null }];
+      : [{ group, members: [], positions: [...positions], classic: null }];
   }
 
   /** Omits the offsets that were committed before a topic was recreated. */

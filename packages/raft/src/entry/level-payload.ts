@@ -11,8 +11,10 @@
  * - 3: the additions since release 2cc2ba62, which docs/operations/upgrade.md lists.
  * - 4: the additions since release b04252e8, which that page lists too.
  * - 5: the additions since release cddabb38. State machines act on the start of a new history; see core/history.ts.
+ * - 6: the additions since release 715ebb5a. A new history keeps the revisions of a flat store below 10^14.
+ *   The snapshots of partitions must stay as at level 5, because backups label them so.
  */
-export const KNOWN_LEVEL = 5;
+export const KNOWN_LEVEL = 6;
 /** The feature level that witnesses require. Older members assume that every voter has a log. */
 export const WITNESS_LEVEL = 1;
 

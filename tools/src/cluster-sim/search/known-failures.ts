@@ -34,13 +34,6 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     focus: ["jobs", "power", "zones"],
     seed: 14,
   },
-  {
-    id: "lost-coordinator-skips-the-backlog",
-    failure: /^messages: group-from-latest skipped/u,
-    story: /--confirm .*group [2-4]\b.* will start empty/u,
-    focus: ["pods", "messages", "recover"],
-    seed: 2009,
-  },
 ];
 
 export function explains(

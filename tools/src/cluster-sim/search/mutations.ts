@@ -30,6 +30,20 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 1,
   },
   {
+    id: "lost-coordinator-skips-the-backlog",
+    patches: [
+      {
+        file: "cluster/recovery/recovered-groups.js",
+        find: "emptiedMs: Date.now()",
+        replace: "emptiedMs: 0",
+      },
+    ],
+    failure: /^messages: group-from-latest skipped/u,
+    story: /--confirm .*group [2-4]\b.* will start empty/u,
+    focus: ["pods", "messages", "recover"],
+    seed: 2009,
+  },
+  {
     id: "moved-replica-frees-no-space",
     patches: [
       {

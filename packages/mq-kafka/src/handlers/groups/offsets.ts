@@ -196,6 +196,13 @@ async function offsetsOf(
     }
     // A recreated topic has a different raft group, where the old offset is meaningless.
     const positions = new Map(found?.positions.filter(isValid));
+    // An offset before the first retained message would make the consumer reset its position.
+    const lost = [...positions].filter(([, { isLost }]) => isLost === true);
+    await mapPaced(lost, async ([name]) => {
+      const { topic, partition } = readPartitionName(name);
+      const offset = await findOffset(host, groupOf(host, topic, partition) ?? 0, "earliest");
+      positions.set(name, { offset, metadata: "" });
+    });
     const wanted =
       topics ??
       [...Map.groupBy([...positions.keys()].map(readPartitionName), ({ topic }) => topic)]

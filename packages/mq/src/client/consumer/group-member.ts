@@ -284,7 +284,8 @@ export class GroupMember {
   /** Resolves when the start positions are committed, with the partitions that this member still owns. */
   async #openParts(names: readonly PartitionName[]): Promise<AssignedPartition[]> {
     const own = await this.#committed(names.length <= MAX_POSITIONS ? names : undefined);
-    const committed = this.#start.canResolve(names, own) ? own : await this.#committed();
+    const all = this.#start.canResolve(names, own) ? [] : await this.#committed();
+    const committed = new Map([...own, ...all]);
     const opened = await Promise.all(names.map((name) => this.#openPart(name, committed)));
     const parts = opened.filter((part) => part !== null);
     const rejected = await this.#commit(parts);
@@ -328,13 +329,16 @@ export class GroupMember {
     }
     const { target, metadata } = this.#start.resolve(topic, groupId, committed);
     const position = committed.get(partitionName(topic, partition));
-    if (position !== undefined && (position.groupId ?? groupId) === groupId) {
+    const isLost = position?.isLost === true;
+    if (position !== undefined && !isLost && (position.groupId ?? groupId) === groupId) {
       const part = new AssignedPartition(topic, partition, groupId, position.offset, metadata);
       part.committedTerm = position.historyTerm ?? 0;
       part.historyTerm = part.committedTerm;
       return part;
     }
-    const offset = this.#startOffsets.get(groupId) ?? (await this.#findStart(groupId, target));
+    const offset = isLost
+      ? await findOffset(this.#channel, groupId, "earliest")
+      : (this.#startOffsets.get(groupId) ?? (await this.#findStart(groupId, target)));
     const part = new AssignedPartition(topic, partition, groupId, offset, metadata);
     if (this.#start.needsCommit) {
       this.#startOffsets.set(groupId, offset);

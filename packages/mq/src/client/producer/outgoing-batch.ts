@@ -1,6 +1,9 @@
 // Hot path: per message. Bench: apps/bench mq. No closures, no promises.
 import type { BatchWriter, ProducerSequence } from "../../batch/batch-writer.ts";
+import { BatchCodecs } from "../../batch/compression.ts";
 import type { Delivery, StoredRun } from "../../delivery.ts";
+import { MessageReader } from "../consumer/read-messages.ts";
+import { copyMessage, type Message } from "./message.ts";
 
 /** The receiver of the outcomes of one `sendBatch` call. */
 export interface BulkSend {
@@ -28,6 +31,8 @@ export class OutgoingBatch {
   /** The waiting senders in message order, and the number of messages of each. */
   readonly #senders: Sender[] = [];
   readonly #counts: number[] = [];
+  /** The messages that have named their partition, by position. */
+  readonly #pinned: number[] = [];
   #onEnded: (() => void)[] = [];
 
   constructor(writer: BatchWriter) {
@@ -35,7 +40,10 @@ export class OutgoingBatch {
   }
 
   /** Records that the last message added to the writer belongs to `sender`. */
-  added(sender: Sender): void {
+  added(sender: Sender, isPinned: boolean): void {
+    if (isPinned) {
+      this.#pinned.push(this.writer.count - 1);
+    }
     const last = this.#senders.length - 1;
     if (last >= 0 && this.#senders[last] === sender) {
       this.#counts[last] = (this.#counts[last] as number) + 1;
@@ -75,6 +83,28 @@ export class OutgoingBatch {
       }
     }
     this.#notifyEnded();
+  }
+
+  /** Ends the batch without an outcome, and returns copies of its messages. */
+  takeMessages(partition: number): [Message, Sender][] {
+    const senders = this.#senders.flatMap((each, at) =>
+      Array<Sender>(this.#counts[at] ?? 0).fill(each),
+    );
+    const pinned = new Set(this.#pinned);
+    const bytes = this.writer.seal(null, null);
+    const reader = new MessageReader({ topic: "", partition }, bytes, 0, new BatchCodecs());
+    const taken: [Message, Sender][] = [];
+    while (!reader.isDone) {
+      for (const message of reader.next()) {
+        const own = pinned.has(message.offset) ? partition : undefined;
+        taken.push([
+          { ...copyMessage(message), partition: own },
+          senders[message.offset] as Sender,
+        ]);
+      }
+    }
+    this.#notifyEnded();
+    return taken;
   }
 
   #notifyEnded(): void {

@@ -1,16 +1,13 @@
 // Hot path: per message. Bench: apps/bench mq. No closures, and one promise for each batch.
 import { randomBytes } from "node:crypto";
 import { RaftError } from "@dt/raft";
-import {
-  setProducerSequence,
-  type ProducerSequence,
-  type RecordInput,
-} from "../../batch/batch-writer.ts";
+import { setProducerSequence, type ProducerSequence } from "../../batch/batch-writer.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { decodeProduced, encodeProduce, type Produced } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
 import { historyName } from "../../history.ts";
 import { REMEMBERED_BATCHES, sequenceAfter } from "../../partition/producer-table.ts";
+import type { Message } from "./message.ts";
 import { OutgoingBatch, type Sender } from "./outgoing-batch.ts";
 import type { ProducerParts } from "./producer-parts.ts";
 import { isGone } from "../to-mq-error.ts";
@@ -45,11 +42,17 @@ export class PartitionSender {
   #lastMs = 0;
   #isDue = false;
   #timer: NodeJS.Timeout | null = null;
+  /** After `retire`, the messages that each batch could not store. */
+  #unsent: Map<OutgoingBatch | null, [Message, Sender][]> | null = null;
+  readonly #onGone: () => Promise<void>;
 
-  readonly #onGone: () => void;
-
-  /** `onGone` is called when the partition's raft group no longer exists. */
-  constructor(parts: ProducerParts, partition: number, groupId: number, onGone: () => void) {
+  /** `onGone` refreshes the topic when the partition's raft group no longer exists. */
+  constructor(
+    parts: ProducerParts,
+    partition: number,
+    groupId: number,
+    onGone: () => Promise<void>,
+  ) {
     this.#onGone = onGone;
     this.#parts = parts;
     this.#partition = partition;
@@ -67,7 +70,7 @@ export class PartitionSender {
   }
 
   /** Throws like `BatchWriter.add`. */
-  add(message: RecordInput, sender: Sender, nowMs: number): void {
+  add(message: Message, sender: Sender, nowMs: number): void {
     let batch = this.#open ?? this.#begin();
     let before = batch.writer.byteLength;
     if (!batch.writer.add(message, nowMs, this.batchBytes)) {
@@ -78,7 +81,7 @@ export class PartitionSender {
       batch.writer.add(message, nowMs);
     }
     this.#parts.buffers.took(batch.writer.byteLength - before);
-    batch.added(sender);
+    batch.added(sender, message.partition !== undefined);
   }
 
   /** Sends all pending batches as soon as possible and resolves when each has an outcome. */
@@ -90,6 +93,13 @@ export class PartitionSender {
     const batches = [...this.#sent, ...this.#full];
     this.#send();
     await Promise.all(batches.map((batch) => batch.ended()));
+  }
+
+  /** Call it when the topic was recreated. Resolves with the messages that the old partition has not stored, in order. */
+  async retire(): Promise<[Message, Sender][]> {
+    this.#unsent = new Map([...this.#sent, ...this.#full, this.#open].map((batch) => [batch, []]));
+    await this.flush();
+    return [...this.#unsent.values()].flat();
   }
 
   #begin(): OutgoingBatch {
@@ -181,7 +191,12 @@ export class PartitionSender {
       .call(MqCommand.produce, this.groupId, encodeProduce, bytes, decodeProduced, callOptions)
       .then(
         (produced) => this.#onStored(batch, produced),
-        (error: Error) => this.#onFailed(batch, error),
+        async (error: Error) => {
+          if (isGone(error) && this.#unsent === null) {
+            await this.#onGone();
+          }
+          this.#onFailed(batch, error);
+        },
       );
   }
 
@@ -199,10 +214,10 @@ export class PartitionSender {
     // The partition does not know a new producer until its first batch arrives.
     const isFirst = code === "DT_MQ_PRODUCER_UNKNOWN" && !this.#isKnown;
     const isGap = code === "DT_MQ_SEQUENCE_GAP" || isFirst;
-    if (isGone(error)) {
-      this.#onGone();
-    }
-    if (!isGap) {
+    if (this.#unsent !== null && isGone(error)) {
+      this.#unsent.set(batch, batch.takeMessages(this.#partition));
+      this.#end(batch);
+    } else if (!isGap) {
       this.#end(batch);
       this.#isBroken = this.#parts.options.idempotent;
       batch.fail(error);

@@ -151,17 +151,17 @@ export class Producer {
   }
 
   #open(topic: string): TopicSender {
-    const sender = new TopicSender(this.#parts, topic, () => {
+    const sender: TopicSender = new TopicSender(this.#parts, topic, () => {
       this.#topics.forget(topic);
-      this.#find(topic, sender);
+      return this.#find(topic, sender);
     });
     this.#senders.set(topic, sender);
-    this.#find(topic, sender);
+    void this.#find(topic, sender);
     return sender;
   }
 
-  #find(topic: string, sender: TopicSender): void {
-    this.#topics.find(topic, this.#parts.callOptions.timeoutMs).then(
+  #find(topic: string, sender: TopicSender): Promise<void> {
+    return this.#topics.find(topic, this.#parts.callOptions.timeoutMs).then(
       (info) => sender.setPartitions(info),
       (error: Error) => {
         this.#senders.delete(topic);

@@ -45,10 +45,12 @@ export class TopicSender {
   /** The number of messages that have left `#held`. */
   #released = 0;
   #onReleased: HeldMark[] = [];
-  readonly #onGone: () => void;
+  /** Set while the partitions of a deleted topic return their messages. Newer messages wait, to keep the order. */
+  #moving: Promise<void> | null = null;
+  readonly #onGone: () => Promise<void>;
 
-  /** `onGone` is called when a partition's raft group no longer exists. */
-  constructor(parts: ProducerParts, name: string, onGone: () => void) {
+  /** `onGone` refreshes the topic when a partition's raft group no longer exists. */
+  constructor(parts: ProducerParts, name: string, onGone: () => Promise<void>) {
     this.#parts = parts;
     this.#name = name;
     this.#onGone = onGone;
@@ -56,11 +58,25 @@ export class TopicSender {
 
   /** True if every message has an outcome. */
   get isIdle(): boolean {
-    return this.#held.length === this.#firstHeld && this.#partitions.every(({ isIdle }) => isIdle);
+    return (
+      this.#moving === null &&
+      this.#held.length === this.#firstHeld &&
+      this.#partitions.every(({ isIdle }) => isIdle)
+    );
   }
 
   /** Updates the partitions after the topic has grown or was recreated. */
   setPartitions({ groupIds, maxBatchBytes }: TopicInfo): void {
+    const old = this.#partitions.filter(({ groupId }, at) => groupId !== groupIds[at]);
+    if (old.length > 0) {
+      const unsent = Promise.all(old.map((partition) => partition.retire()));
+      const moving: Promise<void> = Promise.all([unsent, this.#moving]).then(([messages]) => {
+        messages.flat().forEach(([message, sender]) => this.#route(message, sender, Date.now()));
+        this.#moving = this.#moving === moving ? null : this.#moving;
+        return this.resume();
+      });
+      this.#moving = moving;
+    }
     this.#partitions = groupIds.map((id, at) => {
       const known = this.#partitions[at];
       return known?.groupId === id ? known : new PartitionSender(this.#parts, at, id, this.#onGone);
@@ -86,7 +102,7 @@ export class TopicSender {
 
   add(message: Message, sender: Sender, nowMs: number): void {
     const heldCount = this.#held.length - this.#firstHeld;
-    if (heldCount > 0 || this.#partitions.length === 0 || this.#parts.buffers.isFull) {
+    if (heldCount > 0 || !this.#canRoute) {
       if (heldCount < MAX_HELD && this.#heldBytes < MAX_HELD_BYTES) {
         const bytes = copiedBytes(message);
         this.#heldBytes += bytes;
@@ -104,11 +120,7 @@ export class TopicSender {
   resume(): void {
     const nowMs = Date.now();
     this.#rejection = null;
-    while (
-      this.#firstHeld < this.#held.length &&
-      this.#partitions.length > 0 &&
-      !this.#parts.buffers.isFull
-    ) {
+    while (this.#firstHeld < this.#held.length && this.#canRoute) {
       const { message, bytes, sender } = this.#held[this.#firstHeld++] as HeldMessage;
       this.#heldBytes -= bytes;
       this.#released++;
@@ -130,7 +142,16 @@ export class TopicSender {
         this.#onReleased.push({ count: this.#released + heldCount, resolve });
       });
     }
+    const partitions = this.#moving === null ? this.#partitions : null;
     await Promise.all(this.#partitions.map((partition) => partition.flush()));
+    if (partitions?.every((partition, at) => partition === this.#partitions[at]) !== true) {
+      await this.#moving;
+      await this.flush();
+    }
+  }
+
+  get #canRoute(): boolean {
+    return this.#partitions.length > 0 && this.#moving === null && !this.#parts.buffers.isFull;
   }
 
   #notifyReleased(): void {
