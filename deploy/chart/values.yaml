@@ -19,6 +19,9 @@ podLabels: {}
 replicas: 3
 # The number of nodes that create the cluster. Never change it after the install.
 initialMembers: 3
+# Runs the pods with their volumes but without dt, for `dt backup restore` and `dt log`. It also suspends backups.
+# Delete all pods after each change, because a rolling update waits for a quorum.
+maintenance: false
 
 # Choose TLS and logins at the install. Nodes that differ in them cannot connect, so a later change needs all pods
 # to be deleted together.

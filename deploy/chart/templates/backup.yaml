@@ -7,6 +7,9 @@ metadata:
   labels: {{ include "dt.labels" . }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
+  {{- if .Values.maintenance }}
+  suspend: true
+  {{- end }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -28,6 +31,9 @@ spec:
             - name: backup
               image: {{ quote .Values.image }}
               workingDir: /backup
+              {{- if .Values.maintenance }}
+              command: [sleep, infinity]
+              {{- else }}
               command:
                 - sh
                 - -ec
@@ -36,6 +42,7 @@ spec:
                   dt backup save "$file" --timeout 600000 {{- with .Values.backup.messages }} --messages {{ squote . }}{{ end }}
                   dt backup verify "$file"
                   find . -maxdepth 1 -name 'dt-*.backup' -mmin +{{ mul .Values.backup.keepDays 1440 }} -delete
+              {{- end }}
               env:
                 - { name: DT_ENDPOINTS, value: "{{ include "dt.name" . }}-client.{{ .Release.Namespace }}.svc:7001" }
                 {{- with include "dt.login" . | trim }}{{ nindent 16 . }}{{ end }}

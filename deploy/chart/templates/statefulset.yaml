@@ -29,7 +29,7 @@ spec:
         {{- end }}
     spec:
       {{- include "dt.pod" . | nindent 6 }}
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: {{ if .Values.maintenance }}1{{ else }}60{{ end }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: {{ .Values.zones.label }}
@@ -67,6 +67,10 @@ spec:
             {{- range $name, $port := include "dt.ports" . | fromJson }}
             - { name: {{ $name }}, containerPort: {{ int $port }} }
             {{- end }}
+          {{- if .Values.maintenance }}
+          command: [sleep, infinity]
+          workingDir: /var/lib/dt
+          {{- else }}
           # Passes while a long log is read, but not while the initial members wait for each other.
           startupProbe:
             httpGet: { path: /livez, port: http, scheme: {{ $scheme }} }
@@ -87,6 +91,7 @@ spec:
                   - sh
                   - -c
                   - dt cluster drain --yes --timeout 20000 --endpoints "$DT_ENDPOINTS" || true
+          {{- end }}
           resources: {{ toJson .Values.resources }}
           securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:

@@ -55,6 +55,7 @@ test(
     expect((await api.call("/api/v1/namespaces/shop/configmaps/dt")).body).toContain(
       "level: debug",
     );
+    await deploy(SECURE, OPTIONAL, "--set=maintenance=true");
     await deploy(SECURE, OPTIONAL);
     const pods = (await api.call("/apis/apps/v1/namespaces/shop/statefulsets/dt")).body;
     for (const text of ["9092", "2379", "critical", "UTC", "team", "serviceAccountName"]) {
@@ -180,7 +181,7 @@ test.for([
 });
 
 test(
-  "the chart's pods serve, drain and replace a lost disk with TLS, logins, zones and the HTTP API",
+  "the chart's pods serve, drain, replace a lost disk, and follow the documented restore and recovery with TLS, logins, zones and the HTTP API",
   NEEDS_PODS.skip ? NEEDS_PODS : needsPrograms("helm"),
   async () => {
     const { cert, key } = await selfSignedCertificate("*.dt.shop.svc", "dt-client.shop.svc");
@@ -197,7 +198,11 @@ test(
     const { stdout } = await helm("template", "dt", CHART, SECURE, OPTIONAL);
     const file = join(scratchDirectory(), "manifests.yaml");
     writeFileSync(file, [stdout, ...secrets].join("\n---\n"));
-    expect(await runPods(file)).toEqual({
+    const idle = await helm("template", "dt", CHART, SECURE, OPTIONAL, "--set=maintenance=true");
+    writeFileSync(`${file}.idle`, idle.stdout);
+    expect(await runPods(file, `${file}.idle`)).toEqual({
+      restored: { values: ["saved", "saved"], voters: "1,2,3", replicas: "1,2,3" },
+      recovered: { values: ["newer", "newer"], voters: "1,4,5", replicas: "1,4,5" },
       value: "without 1",
       probes: [200, 200, 200],
       drained: [true, true, true],

@@ -18,10 +18,11 @@ import { scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { parse, parseAllDocuments } from "yaml";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
+import { DocumentedSteps } from "./documented-steps.kit.ts";
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 const DT = fileURLToPath(new URL("../../../../cli/bin/dt.mjs", import.meta.url));
-const [directory = "", manifestFile = ""] = process.argv.slice(2);
+const [directory = "", manifestFile = "", maintenanceFile] = process.argv.slice(2);
 
 interface ConfigMap {
   readonly data: Readonly<Record<string, string>>;
@@ -246,13 +247,52 @@ await until("the new node to replace the old one", async () =>
   (await votersOf()) === "1,3,4" ? true : null,
 );
 const value = await tree.get("a");
+
+async function restoreAndRecover(maintenance: string): Promise<object> {
+  const steps = new DocumentedSteps(maintenance, {
+    directory,
+    pods,
+    variablesOf,
+    start: (pod) => start(pod, addresses.get(pod) ?? ""),
+    isReady: async (pod) => (await probe(pod, readinessProbe).catch(() => 0)) === 200,
+  });
+  const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 3, 4] });
+  const trees = [tree, new KvClient(raft, { groupId })];
+  const put = (text: string) => Promise.all(trees.map((each) => each.put("b", text)));
+  const observe = async (): Promise<object> => ({
+    values: (await Promise.all(trees.map((each) => each.get("b")))).map(
+      (node) => node?.kind === "value" && String(node.value),
+    ),
+    voters: await votersOf(),
+    replicas: String(
+      (await admin.look()).groups
+        .find((each) => each.groupId === groupId)
+        ?.voters.toSorted((a, b) => a - b),
+    ),
+  });
+  await put("saved");
+  await steps.run(`kubectl -n dt exec dt-0 -- dt backup save '${directory}/dt.backup'`);
+  await put("lost");
+  await steps.follow("Restore a backup");
+  const restored = await observe();
+
+  // dt-0 is in the majority for these writes. dt-1 then returns on an empty volume, and dt-2 stays down.
+  await stop(2);
+  await put("newer");
+  await steps.run("kubectl -n dt delete pvc data-dt-1");
+  await steps.run("kubectl -n dt delete pod dt-1");
+  await steps.follow("Recover from lost volumes", (text) => text.replaceAll(/ (data-)?dt-1/gu, ""));
+  return { restored, recovered: await observe() };
+}
+
 process.stdout.write(
   JSON.stringify({
     value: value?.kind === "value" ? String(value.value) : null,
     probes,
-    drained,
+    drained: [...drained],
     zones,
     api,
+    ...(maintenanceFile && (await restoreAndRecover(maintenanceFile))),
   }),
 );
 await raft.close();

@@ -13,9 +13,11 @@ export const NEEDS_PODS = needs(
   spawnSync("unshare", [...OWN, "ip", "link", "set", "lo", "up"]).status === 0,
 );
 
-/** Runs the scenario of pods.kit.ts on a file of manifests, and returns its observations. */
-export async function runPods(manifests: string): Promise<unknown> {
-  const argv = [...OWN, process.execPath, PODS, scratchDirectory(), manifests];
+/** Runs the scenario of pods.kit.ts on a file of manifests, and returns its observations. With the manifests for `maintenance=true`, it also restores and recovers. */
+export async function runPods(
+  ...manifests: [normal: string, maintenance?: string]
+): Promise<unknown> {
+  const argv = [...OWN, process.execPath, PODS, scratchDirectory(), ...(manifests as string[])];
   const { stdout } = await promisify(execFile)("unshare", argv, {
     timeout: 4 * TIMEOUT_MS,
     killSignal: "SIGKILL",

@@ -1,0 +1,190 @@
+// The recoveries in the guides of services and queues, and the other tools on a service's database.
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { startNode, type RunningNode } from "@dt/cluster";
+import { connect as connectQueue } from "@dt/mq";
+import { addBroker, startBroker } from "@dt/mq/broker";
+import { freePorts } from "@dt/raft/testing";
+import { connect, defineService, serve } from "@dt/service";
+import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, onTestFinished, test } from "vitest";
+import { dt as run } from "./run-dt.kit.ts";
+
+const PATIENT = { timeoutMs: TIMEOUT_MS };
+const NOTE = "x".repeat(1000);
+const Shop = defineService({
+  name: "shop",
+  database: "sqlite",
+  migrations: ["CREATE TABLE orders (id INTEGER PRIMARY KEY, note TEXT)"],
+  methods: ({ write }) => ({
+    add: write((db) =>
+      Number(db.run(`INSERT INTO orders (note) VALUES ('${NOTE}')`).lastInsertRowid),
+    ),
+  }),
+});
+
+/** Three nodes, whose data directories are named by their ids. */
+async function site(clusterId: string) {
+  const cwd = scratchDirectory();
+  const members = (await freePorts(3)).map((port, at) => ({
+    nodeId: at + 1,
+    host: "127.0.0.1",
+    port,
+  }));
+  const named = members.map(({ nodeId, host, port }) => `${nodeId}=${host}:${port}`);
+  const attempt = (line: string, ...more: string[]) => run([...line.split(" "), ...more], { cwd });
+  const dt = async (line: string, ...more: string[]): Promise<string> => {
+    const { code, stdout, stderr } = await attempt(line, ...more);
+    expect(code, stdout + stderr).toBe(0);
+    return stdout;
+  };
+  const confirmed = async (line: string): Promise<string> =>
+    dt(line, "--confirm", /--confirm "(.*)"/u.exec((await attempt(line)).stdout)?.[1] ?? "");
+  return {
+    cwd,
+    endpoints: members.map(({ host, port }) => `${host}:${port}`).join(),
+    named,
+    attempt,
+    dt,
+    confirmed,
+    options: (nodeId: number, name = String(nodeId)) => ({
+      clusterId,
+      nodeId,
+      members,
+      dataDir: join(cwd, name),
+      logger: { debug() {}, info() {}, warn() {}, error() {} },
+      group: { ...QUICK, snapshotEveryEntries: 20, snapshotTailEntries: 10 },
+      storage: { segmentBytes: 8192 },
+    }),
+    async restore(file: string): Promise<void> {
+      const line = `backup restore ${file} --cluster ${clusterId} --members ${named.join()} -o json`;
+      const { history } = JSON.parse(await dt(`${line} --node 1 --data 1`));
+      await dt(`${line} --node 2 --data 2 --history ${history}`);
+      await dt(`${line} --node 3 --data 3 --history ${history}`);
+    },
+    recover: () => confirmed(`log recover 1 --keep ${named[0]} --start ${named.join(" --start ")}`),
+  };
+}
+
+function replicated(nodes: readonly RunningNode<unknown>[], id: number): Promise<unknown> {
+  const applied = () => nodes.map(({ raft }) => raft.group(id)?.status().appliedIndex);
+  return until("the replication", () => new Set(applied()).size === 1);
+}
+
+function overwrite(file: string, at: number): void {
+  writeFileSync(file, readFileSync(file).fill(0xff, at, at + 64));
+}
+
+test("the tools save, verify, recover and repair a service whose rows are only in its database", async () => {
+  const { cwd, endpoints, options, attempt, dt, confirmed, restore, recover } = await site("shop");
+  let count = 0;
+  /** Adds rows until each log has compacted all that it had at the start. */
+  const age = async (ids: readonly number[], prefix = ""): Promise<void> => {
+    const served = await Promise.all(ids.map((id) => serve(Shop, options(id, prefix + id))));
+    const close = async () => void (await Promise.all(served.map((each) => each.close())));
+    onTestFinished(close);
+    const nodes = served.map(({ node }) => node);
+    await using shop = await connect(Shop, endpoints, PATIENT);
+    const add = async (): Promise<void> => {
+      expect(await shop.add()).toBe(++count);
+      await replicated(nodes, 2);
+    };
+    await add();
+    const index = (nodes[0]?.raft.group(2)?.status().lastIndex ?? 0) + 20;
+    await until("the compaction", async () => {
+      await add();
+      const reads = nodes.map(async ({ raft }) =>
+        raft
+          .group(2)
+          ?.entries(index, 1)
+          .catch(({ code }) => code),
+      );
+      return (await Promise.all(reads)).every((code) => code === "DT_RAFT_COMPACTED");
+    });
+    await close();
+  };
+  await age([1, 2, 3], "old");
+  const state = (name: string, file = ""): string => {
+    const parent = join(cwd, name, "2/state");
+    return join(parent, readdirSync(parent)[0] ?? "", file);
+  };
+  await dt("log verify old1 old2 old3");
+  overwrite(state("old1", "state.db"), 8 * 4096);
+  writeFileSync(state("old2", "outvoted"), "7");
+  expect(await attempt("log verify old1 old2 old3")).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(
+      /old1\/2 .*is corrupt.*\n.*old2\/2 .*differs.*\n.*old3\/2 .*good/u,
+    ),
+  });
+  expect(await attempt("backup save bad.backup --data old1 --data old2")).toMatchObject({
+    code: 1,
+  });
+  overwrite(state("old1", "state.db"), 0);
+  expect((await attempt("log verify old1")).stdout).toContain("not a database");
+  await dt("backup save shop.backup --data old1 --data old2 --data old3");
+  expect(readdirSync(state("old3"))).toEqual(["state.db"]);
+
+  await restore("shop.backup");
+  await age([1, 2, 3]);
+  expect(await recover()).not.toContain("empty");
+  cpSync(state("1", "state.db"), join(cwd, "stale.db"));
+  await age([1]);
+
+  // The database covers a corrupt entry, so no row is lost.
+  const log = join(cwd, "1/2/log");
+  const segments = readdirSync(log)
+    .filter((name) => name.endsWith(".log"))
+    .toSorted();
+  const segment = join(log, segments.at(-2) ?? "");
+  overwrite(segment, readFileSync(segment).indexOf(NOTE));
+  expect(await dt("log verify 1")).toContain("no longer needed");
+  await confirmed("log repair 1 --keep-whole");
+  await age([1]);
+
+  cpSync(join(cwd, "stale.db"), state("1", "state.db"));
+  expect((await attempt("log verify 1")).stdout).toContain("the database lacks entries");
+});
+
+test("an embedded broker keeps its jobs through a restore and a recovery", async () => {
+  const { cwd, endpoints, named, options, dt, restore, recover } = await site("embedded");
+  /** Finishes the oldest job, and adds another. */
+  const work = async (address: string, expected: number): Promise<void> => {
+    await using mq = await connectQueue(address, PATIENT);
+    const queue = mq.topic<number>("jobs").queue("q");
+    const worker = queue.worker();
+    const values: number[] = [];
+    await worker.run(({ value }) => (values.push(value), void worker.close()));
+    expect(values).toEqual([expected]);
+    await queue.send(expected + 1);
+  };
+  {
+    await using broker = await startBroker({ temporary: true });
+    await using mq = await connectQueue(broker.endpoints, PATIENT);
+    await mq.createTopic("jobs");
+    await mq.topic<number>("jobs").queue("q").send(1);
+    await dt(`backup save dt.backup --messages all --endpoints ${broker.endpoints}`);
+  }
+  await dt(`backup restore dt.backup --data one --cluster embedded --node 1 --members ${named[0]}`);
+  {
+    await using broker = await startBroker({ dataDir: join(cwd, "one") });
+    await work(broker.endpoints, 1);
+  }
+
+  await restore("dt.backup");
+  const start = async (nodeId: number) => {
+    const node = await startNode({ ...options(nodeId), setup: addBroker });
+    onTestFinished(() => node.close());
+    return node;
+  };
+  const nodes = await Promise.all([1, 2, 3].map(start));
+  for (let job = 1; job < 10; job++) {
+    await work(endpoints, job);
+  }
+  await Promise.all(nodes[0]!.raft.groups().map(({ groupId }) => replicated(nodes, groupId)));
+  await Promise.all(nodes.map((node) => node.close()));
+  await recover();
+  await start(1);
+  await work(endpoints, 10);
+});
