@@ -9,7 +9,7 @@ import { connect, defineService, serve } from "@dt/service";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
-import { dt as run } from "./run-dt.kit.ts";
+import { dt as run, DtProcess } from "./run-dt.kit.ts";
 
 const PATIENT = { timeoutMs: TIMEOUT_MS };
 const NOTE = "x".repeat(1000);
@@ -36,7 +36,7 @@ async function site(clusterId: string) {
   const attempt = (line: string, ...more: string[]) => run([...line.split(" "), ...more], { cwd });
   const dt = async (line: string, ...more: string[]): Promise<string> => {
     const { code, stdout, stderr } = await attempt(line, ...more);
-    expect(code, stdout + stderr).toBe(0);
+    expect(code === 0 ? "" : `${line}: ${stdout}${stderr}`).toBe("");
     return stdout;
   };
   const confirmed = async (line: string): Promise<string> =>
@@ -57,7 +57,7 @@ async function site(clusterId: string) {
       group: { ...QUICK, snapshotEveryEntries: 20, snapshotTailEntries: 10 },
       storage: { segmentBytes: 8192 },
     }),
-    async restore(file: string): Promise<void> {
+    restore: async (file: string): Promise<void> => {
       const line = `backup restore ${file} --cluster ${clusterId} --members ${named.join()} -o json`;
       const { history } = JSON.parse(await dt(`${line} --node 1 --data 1`));
       await dt(`${line} --node 2 --data 2 --history ${history}`);
@@ -141,7 +141,12 @@ test("the tools save, verify, recover and repair a service whose rows are only i
   overwrite(segment, readFileSync(segment).indexOf(NOTE));
   expect(await dt("log verify 1")).toContain("no longer needed");
   await confirmed("log repair 1 --keep-whole");
-  await age([1]);
+  {
+    await using node = await serve(Shop, options(1));
+    await using shop = await connect(Shop, node.endpoint, PATIENT);
+    expect(await shop.add()).toBe(count + 1);
+    expect(await dt("log verify 1")).not.toContain("database");
+  }
 
   cpSync(join(cwd, "stale.db"), state("1", "state.db"));
   expect((await attempt("log verify 1")).stdout).toContain("the database lacks entries");
@@ -187,4 +192,18 @@ test("an embedded broker keeps its jobs through a restore and a recovery", async
   await recover();
   await start(1);
   await work(endpoints, 10);
+});
+
+test("a recovery does not take a node without data for a survivor", async () => {
+  const { cwd, endpoints, options, attempt } = await site("new");
+  const members = options(1).members.map(({ nodeId: id, ...address }) => ({ id, ...address }));
+  const advertise = { host: "127.0.0.1", port: members[0]?.port };
+  const config = { cluster: { id: "new", members }, node: { id: "auto" }, advertise, dataDir: "1" };
+  writeFileSync(join(cwd, "server.yaml"), JSON.stringify(config));
+  const server = new DtProcess(["server", "--config", "server.yaml"], { cwd });
+  await expect
+    .poll(() => server.stdout + server.stderr)
+    .toContain("waiting for all initial members");
+  const { stderr } = await attempt(`cluster recover --endpoints ${endpoints}`);
+  expect(stderr).toContain("no node responds");
 });

@@ -29,6 +29,7 @@ export { groupsIn, keepRestored, placeRestored, restoredValue } from "./backup/r
 export {
   BACKUP_COMMANDS,
   DISCOVER_COMMAND,
+  RECOVER_COMMAND,
   ENDPOINT_COMMANDS,
   MONITOR_COMMANDS,
   REPORT_COMMANDS,

@@ -1,5 +1,6 @@
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
@@ -10,7 +11,9 @@ import {
   saveBackup,
   verifyBackup,
 } from "../src/index.ts";
+import { applyClusterRecovery, planClusterRecovery } from "../src/internal.ts";
 import {
+  type Application,
   newMembers,
   readStore,
   sqlite,
@@ -217,34 +220,50 @@ test("one survivor continues groups in memory and in stores after a lost majorit
   );
 });
 
-test("a moved group with a store recovers without the code of its kind", async () => {
-  const members = await newMembers(3);
-  const prefix = join(scratchDirectory(), "node");
-  const app = await startApplication(prefix, members);
-  const options = { snapshotEveryEntries: 20, snapshotTailEntries: 3 };
-  const age = async (groupId: number, kind: string): Promise<number> => {
-    // Node 1 is no initial member, and only its store records that it has become a voter.
-    await app.admin.groups.add({ groupId, kind, options, members: [2] });
-    await app.admin.groups.change(groupId, { members: [1, 2, 3] });
-    const replicas = () => app.nodes.map(({ raft }) => raft.group(groupId));
-    await expect.poll(() => replicas()[0]?.configuration.voters.length).toBe(3);
-    const group = replicas()[0]!;
-    let value = 0;
-    await until("the compaction", async () => {
-      value = await app.increment(groupId);
-      await until(() => new Set(replicas().map((each) => each?.status().appliedIndex)).size === 1);
-      const read = group.entries(group.configuration.index + 20, 1);
-      return (await read.catch(({ code }) => code)) === "DT_RAFT_COMPACTED";
-    });
-    return value + 1;
-  };
-  const next = await Promise.all([age(COMPACTED, "stored"), age(SQLITE, "sqlite")]);
-  await app.stop();
+test.for(["stopped", "running"])(
+  "a %s node recovers a moved group with a store without the code of its kind",
+  async (state) => {
+    const members = await newMembers(3);
+    const prefix = join(scratchDirectory(), "node");
+    const app = await startApplication(prefix, members);
+    const options = { snapshotEveryEntries: 20, snapshotTailEntries: 3 };
+    const age = async (groupId: number, kind: string): Promise<number> => {
+      // Node 1 is no initial member, and only its store records that it has become a voter.
+      await app.admin.groups.add({ groupId, kind, options, members: [2] });
+      await app.admin.groups.change(groupId, { members: [1, 2, 3] });
+      const replicas = () => app.nodes.map(({ raft }) => raft.group(groupId));
+      await expect.poll(() => replicas()[0]?.configuration.voters.length).toBe(3);
+      const group = replicas()[0]!;
+      let value = 0;
+      await until("the compaction", async () => {
+        value = await app.increment(groupId);
+        await until(
+          () => new Set(replicas().map((each) => each?.status().appliedIndex)).size === 1,
+        );
+        const read = group.entries(group.configuration.index + 20, 1);
+        return (await read.catch(({ code }) => code)) === "DT_RAFT_COMPACTED";
+      });
+      return value + 1;
+    };
+    const next = await Promise.all([age(COMPACTED, "stored"), age(SQLITE, "sqlite")]);
+    await app.stop();
 
-  const keep = members.slice(0, 1);
-  const plan = await planRecovery(`${prefix}-1`, { keep, start: members });
-  expect(plan.groups.map(({ action }) => action.kind)).toEqual(["force", "force", "force"]);
-  await applyRecovery(plan);
-  const survivor = await startApplication(prefix, members, keep);
-  expect(await Promise.all([COMPACTED, SQLITE].map((id) => survivor.increment(id)))).toEqual(next);
-});
+    const keep = members.slice(0, 1);
+    const start = () => startApplication(prefix, members, keep, {}, { recovery: { restart } });
+    const restart = (): void => void (started = started.then((old) => old.stop()).then(start));
+    if (state === "stopped") {
+      await applyRecovery(await planRecovery(`${prefix}-1`, { keep, start: members }));
+    }
+    let started: Promise<Application> = start();
+    if (state === "running") {
+      await started;
+      await using raft = new RaftClient({ endpoints: keep, timeoutMs: TIMEOUT_MS });
+      const plan = await planClusterRecovery(raft, TIMEOUT_MS);
+      await applyClusterRecovery(raft, plan!, TIMEOUT_MS, () => {});
+    }
+    const survivor = await started;
+    expect(await Promise.all([COMPACTED, SQLITE].map((id) => survivor.increment(id)))).toEqual(
+      next,
+    );
+  },
+);

@@ -19,6 +19,7 @@ import {
   startNode,
   type GroupKind,
   type GroupParts,
+  type NodeOptions,
   type OfflineKind,
   type RunningNode,
 } from "../src/index.ts";
@@ -165,7 +166,7 @@ export async function startApplication(
   members: readonly Member[],
   running: readonly Member[] = members,
   kinds: Readonly<Record<string, GroupKind>> = {},
-  options: { readonly deleteMovedReplicas?: boolean } = {},
+  options: Pick<NodeOptions, "deleteMovedReplicas" | "recovery"> = {},
 ): Promise<Application> {
   const start = ({ nodeId }: Member): Promise<RunningNode> => {
     const dataDir = `${prefix}-${nodeId}`;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HostPort } from "@dt/cluster";
-import { errorCode, formatAddress, DISCOVER_COMMAND } from "@dt/cluster/internal";
+import { errorCode, formatAddress, DISCOVER_COMMAND, RECOVER_COMMAND } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { RpcClient, RpcServer } from "@dt/rpc";
 import type { Logger } from "pino";
@@ -76,6 +76,8 @@ export async function isBootstrapping(
     }
     request.replyBytes(Buffer.from(clusterId));
   });
+  // A node without data is no survivor. Without a response, dt cluster recover would take it for a member that cannot recover.
+  server.commands.on(RECOVER_COMMAND, (request) => request.replyBytes(Buffer.from("null")));
   const clientOf = ({ host, port }: HostPort): RpcClient =>
     new RpcClient({
       ...security.clientOptions,

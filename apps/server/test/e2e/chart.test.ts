@@ -202,7 +202,7 @@ test(
     writeFileSync(`${file}.idle`, idle.stdout);
     expect(await runPods(file, `${file}.idle`)).toEqual({
       restored: { values: ["saved", "saved"], voters: "1,2,3", replicas: "1,2,3" },
-      recovered: { values: ["newer", "newer"], voters: "1,4,5", replicas: "1,4,5" },
+      recovered: { values: ["newer", "newer"], voters: "1,5,6", replicas: "1,5,6" },
       value: "without 1",
       probes: [200, 200, 200],
       drained: [true, true, true],
