@@ -3,6 +3,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { CONFIG, groupsOn, hasQuorum, type Group } from "../cluster/groups.ts";
 import type { Machine } from "../cluster/machine.ts";
 import type { Application } from "../workloads/application.ts";
+import { brokersAt } from "../workloads/kafka.ts";
 import { nameOf } from "./convergence.ts";
 
 /** An election, a request's timeout, and the expiry of a session or a lease fit into this several times. */
@@ -57,6 +58,23 @@ export async function checkDuringFault(
     );
   }
   await checkStatus(cluster, groups);
+  if ("kafka" in cluster.layout.settings) {
+    await checkBrokers(cluster, groups[0]);
+  }
+}
+
+/** A node that names only itself keeps its Kafka clients, so it must be a majority alone. */
+async function checkBrokers(cluster: Cluster, config: Group): Promise<void> {
+  const asked = cluster.machines.filter((each) => each.isUp && !hasQuorum(config, config, [each]));
+  await Promise.all(
+    asked.map(async (machine) => {
+      // The fault may keep the node from responding.
+      const ids = await cluster.program(() => brokersAt(cluster, machine)).catch(() => []);
+      if (ids.length === 1 && ids[0] === machine.nodeId) {
+        cluster.world.fail("brokers", `${machine.name} says that it is the only Kafka broker`);
+      }
+    }),
+  );
 }
 
 /** The status must not promise more than the running nodes can keep. */

@@ -1,6 +1,7 @@
 // The promises of a rolling restart and of a rolling upgrade.
 import type { Cluster } from "../cluster/cluster.ts";
-import { groupsOn, replicasOn } from "../cluster/groups.ts";
+import type { CommandResult } from "../cluster/command.ts";
+import { groupsOn, hasQuorum, replicasOn } from "../cluster/groups.ts";
 import type { Machine } from "../cluster/machine.ts";
 import { nameOf } from "./convergence.ts";
 
@@ -34,7 +35,7 @@ export async function checkHeldBack(
   );
 }
 
-/** Drains a node. A command that succeeds must have ended each of its leaderships. */
+/** Drains a node. A command that succeeds must have ended each of its leaderships, and with `--require-quorum` no group may need it. */
 export async function checkDrain(cluster: Cluster, machine: Machine): Promise<void> {
   const leaderships = (): string[] =>
     groupsOn(cluster.machines)
@@ -46,9 +47,30 @@ export async function checkDrain(cluster: Cluster, machine: Machine): Promise<vo
     groups[0].voters.length > 2 &&
     groups.every(({ voters, hasWitness }) => voters.length !== 2 || hasWitness);
   const line = `cluster drain ${machine.nodeId} --yes ${hasSpare ? "--require-quorum" : ""}`;
+  const drain = async (flags: string = ""): Promise<CommandResult> => {
+    const ended = cluster.machines.flatMap(({ isUp, process }) => (isUp ? [] : process));
+    const result = await cluster.dt(`${line} ${flags}`);
+    // The command cannot know of every fault that begins while it runs.
+    const rest = cluster.machines.filter(
+      (each) => each !== machine && !ended.includes(each.process),
+    );
+    const needing = groups.filter(
+      (group) =>
+        group.voters.length > 1 &&
+        group.voters.includes(machine.nodeId) &&
+        !hasQuorum(group, groups[0], rest),
+    );
+    if (hasSpare && result.code === 0) {
+      cluster.world.fail(
+        "quorum",
+        ...needing.map((group) => `${machine.name} was drained, but ${nameOf(group)} needs it`),
+      );
+    }
+    return result;
+  };
   // Few faults outlast the default timeout.
-  if ((await cluster.dt(`${line} --timeout 300`)).code !== 0) {
-    await cluster.complete(line);
+  if ((await drain("--timeout 300")).code !== 0) {
+    await cluster.retry(line, drain);
   }
   const kept = leaderships().filter((text) => before.includes(text));
   cluster.world.fail(

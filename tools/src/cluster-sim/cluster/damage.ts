@@ -2,7 +2,7 @@ import type { SimRandom } from "@dt/raft/testing";
 import { MARK } from "../workloads/application.ts";
 import type { Cluster } from "./cluster.ts";
 import { inject } from "./faults.ts";
-import { groupsOn } from "./groups.ts";
+import { groupsOn, replicasOn } from "./groups.ts";
 import { DATA_DIR } from "./machine.ts";
 
 /** Corrupts a value or the header of a log or a snapshot, or makes it unreadable. Two other replicas are intact, so nothing may be lost. */
@@ -12,13 +12,13 @@ export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: bo
     .flatMap(({ machine, groupId }) =>
       machine.disk
         .filesIn(`${DATA_DIR}/${groupId}`)
-        .map((path) => ({ machine, path, file: machine.disk.file(path) })),
+        .map((path) => ({ machine, groupId, path, file: machine.disk.file(path) })),
     )
     .filter(({ file }) => file.content().includes(MARK));
   if (files.length === 0) {
     return;
   }
-  const { machine, path, file } = random.pick(files);
+  const { machine, groupId, path, file } = random.pick(files);
   const content = Buffer.from(file.content());
   const valueAt = content.indexOf(MARK, random.int(0, content.lastIndexOf(MARK)));
   const isConfig = path.startsWith(`${DATA_DIR}/1/`);
@@ -33,7 +33,16 @@ export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: bo
   } else {
     file.replace(content.fill(0, position, position + MARK.length));
   }
-  if (random.chance(0.5)) {
-    inject(cluster, "stop", [machine])();
+  const restarts = random.chance(0.5);
+  const restart = (): void => inject(cluster, "stop", restarts ? [machine] : [])();
+  const follower = replicasOn(cluster.machines).find(
+    (each) => each.groupId === groupId && each.machine !== machine && each.role === "follower",
+  );
+  if (follower !== undefined && cluster.world.random("lag").chance(0.5)) {
+    // The damaged replica then acknowledges entries that this one lacks.
+    cluster.world.after(10_000, inject(cluster, "slow-disk", [follower.machine]));
+    cluster.world.after(2000, restart);
+  } else {
+    restart();
   }
 }

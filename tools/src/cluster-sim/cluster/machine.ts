@@ -1,6 +1,7 @@
 import { ExitCode } from "@dt/cluster";
-import { RaftServer } from "@dt/raft";
+import { RaftServer, type ServedGroup } from "@dt/raft";
 import { runServer } from "@dt/server";
+import { watchRebuilds } from "../checks/rebuilds.ts";
 import { current } from "../runtime/context.ts";
 import { Host } from "../runtime/host.ts";
 import { KILLED, SimProcess } from "../runtime/sim-process.ts";
@@ -27,11 +28,18 @@ const DEPS: object = {
 
 /** Lets each machine find its `RaftServer`, so that checks need no requests. */
 export function exposeServers(): void {
-  const addGroup = Reflect.get(RaftServer.prototype, "addGroup") as (...args: unknown[]) => unknown;
-  Reflect.set(RaftServer.prototype, "addGroup", function (this: RaftServer, ...args: unknown[]) {
-    Object.assign(current().host, { raft: this, nodeId: this.nodeId });
-    return addGroup.apply(this, args);
-  });
+  const addGroup = Reflect.get(RaftServer.prototype, "addGroup");
+  Reflect.set(
+    RaftServer.prototype,
+    "addGroup",
+    async function (this: RaftServer, served: ServedGroup<unknown>) {
+      Object.assign(current().host, { raft: this, nodeId: this.nodeId });
+      const onOpen = watchRebuilds(current(), served);
+      const group = await addGroup.call(this, served);
+      onOpen(group);
+      return group;
+    },
+  );
 }
 
 /** A host that runs `dt server` under a supervisor, which restarts it after each exit. */

@@ -122,6 +122,35 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 2,
   },
   {
+    id: "drain-ends-a-quorum",
+    patches: [
+      { file: "cluster/admin/drain-checks.js", find: "groupIds.length > 0", replace: "false" },
+    ],
+    failure: /^quorum: /u,
+    focus: ["keys", "drain", "kill"],
+    seed: 3,
+  },
+  {
+    id: "isolated-node-keeps-kafka-clients",
+    patches: [{ file: "server/endpoints/node-kafka.js", find: "&& !isCutOff", replace: "" }],
+    failure: /^brokers: /u,
+    focus: ["kafka", "partition", "zones"],
+    seed: 5,
+  },
+  {
+    id: "rebuild-deletes-acknowledged-entries",
+    patches: [
+      {
+        file: "raft/node/recovery/replica-repair.js",
+        find: "copies.length === replies.size",
+        replace: "true",
+      },
+    ],
+    failure: /^rebuild: /u,
+    focus: ["messages", "corruption", "balance", "reset"],
+    seed: 25,
+  },
+  {
     id: "first-upgraded-node-cannot-return",
     patches: [
       { file: "raft/core/replication/leader.js", find: "config.clusterLevel?.()", replace: "null" },

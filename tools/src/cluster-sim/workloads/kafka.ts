@@ -99,6 +99,15 @@ function produce(
   });
 }
 
+/** The ids of the brokers that a node names. */
+export async function brokersAt(cluster: Cluster, machine: Machine): Promise<number[]> {
+  const admin = clientOf(cluster, machine).admin();
+  await admin.connect();
+  const { brokers } = await admin.describeCluster();
+  await admin.disconnect();
+  return brokers.map(({ nodeId }) => nodeId);
+}
+
 /** Only the runs that use kafkajs load it. With `bootstrap`, the client starts at that node only. */
 export function clientOf(cluster: Cluster, bootstrap?: Machine): KafkaJs.Kafka {
   // kafkajs would fill its own threads with lookups of a dead name, which dt cannot prevent.

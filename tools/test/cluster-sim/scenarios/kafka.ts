@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
+import { brokersAt, clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
 import {
   scripted,
   until,
@@ -20,14 +20,6 @@ async function createTopic(cluster: ScriptedCluster): Promise<ScriptedNode> {
   await sleep(5000);
   const group = groupsOn(cluster.machines).find(({ subject }) => subject === topic);
   return cluster.node(group?.leader?.machine.nodeId ?? 0);
-}
-
-async function brokersAt(cluster: ScriptedCluster, node: ScriptedNode): Promise<number[]> {
-  const admin = clientOf(cluster, node.machine).admin();
-  await admin.connect();
-  const { brokers } = await admin.describeCluster();
-  await admin.disconnect();
-  return brokers.map(({ nodeId }) => nodeId);
 }
 
 export const SCENARIOS: Scenarios = {
@@ -74,7 +66,7 @@ export const SCENARIOS: Scenarios = {
     async (cluster) => {
       await createTopic(cluster);
       await cluster.node(4).stop();
-      await untilEqual(() => brokersAt(cluster, cluster.node(1)), [1, 2, 3]);
+      await untilEqual(() => brokersAt(cluster, cluster.node(1).machine), [1, 2, 3]);
       const admin = clientOf(cluster, cluster.node(1).machine).admin();
       await admin.connect();
       const topicPartitions = [{ topic, count: 2, assignments: [[2, 3, 4]] }];
