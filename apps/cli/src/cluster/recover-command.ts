@@ -23,7 +23,7 @@ export function registerRecoverCommand(cluster: Command, context: CliContext): v
   adminCommand(cluster, "recover")
     .option("--confirm <sentence>", "the sentence that the plan prints; skips the question")
     .description(
-      "continue the cluster on the running survivors after the loss of a majority; shows what is lost first; rerun to resume",
+      "continue every group that has lost its majority on the running survivors; shows what is lost first; rerun to resume",
     )
     .action((options: RecoverOptions) => recover(context, options));
 }
@@ -90,7 +90,7 @@ function describePlan({ keep, gone, groups, isFenced }: ClusterPlan): string {
   return (
     formatTable(["group", "kind", "plan"], rows) +
     `survivors: node ${keep.map(({ nodeId }) => nodeId).join(", ")}\n` +
-    `permanently abandoned: node ${gone.join(", ")}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED\n` +
+    `permanently abandoned: ${gone.length === 0 ? "nodes that are already removed" : `node ${gone.join(", ")}`}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED\n` +
     (isFenced
       ? ""
       : "WARNING: the feature level is below 5, so you must keep those nodes stopped and restart all clients\n")
@@ -104,7 +104,7 @@ function describeChoice(group: GroupChoice): string {
     case "empty":
       return "no survivor has a replica: STARTS EMPTY";
     case "skip":
-      return "no surviving voter runs it: stays unavailable until dt log recover";
+      return "no surviving voter runs it: stays unavailable until dt log recover, or a later run";
     case "force": {
       const { nodeId, index, timestampMs } = group.from;
       const written = timestampMs === 0 ? "" : `, written ${new Date(timestampMs).toISOString()}`;

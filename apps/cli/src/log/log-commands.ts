@@ -83,7 +83,7 @@ export function registerLogCommands(program: Command, context: CliContext): void
     .argument("<dir>", "data directory of a stopped survivor")
     .option(
       "--group <id>",
-      "recover only this group, and leave the cluster metadata unchanged; repeatable",
+      "force only this group, even if its majority is kept, and leave the cluster metadata unchanged; repeatable",
       collectGroups,
     )
     .option("--except <id>", "leave this group's log unchanged; repeatable", collectGroups)

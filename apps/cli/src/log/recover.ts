@@ -63,7 +63,9 @@ export async function recoverNode(
   }
   const failed = plan.groups.filter(({ action }) => action.kind === "fail");
   if (failed.length === 0) {
-    await print(stdout, "done: start this node first, then the other survivors\n");
+    const order =
+      plan.contested?.length === 0 ? "the survivors" : "this node first, then the other survivors";
+    await print(stdout, `done: start ${order}\n`);
   } else {
     const ids = failed.map(({ groupId }) => groupId).join(", ");
     await print(stdout, `incomplete: every group except ${ids} was recovered\n`);

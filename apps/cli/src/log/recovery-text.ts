@@ -22,7 +22,13 @@ export function emptiedGroups({ groups }: Pick<RecoveryPlan, "groups">): number[
 }
 
 /** One row for each group, and what the operator has to know before confirming. */
-export function describePlan({ groups, gone, offsets, otherSurvivors }: RecoveryPlan): string {
+export function describePlan({
+  groups,
+  gone,
+  offsets,
+  otherSurvivors,
+  contested = [],
+}: RecoveryPlan): string {
   const table = formatTable(
     ["group", "kind", "plan"],
     groups.map((group) => [group.groupId, kindOf(group), describeGroup(group, otherSurvivors)]),
@@ -40,6 +46,8 @@ export function describePlan({ groups, gone, offsets, otherSurvivors }: Recovery
         ? "no node is abandoned"
         : `permanently abandoned: ${nodes(gone)}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED`,
       "every entry of a recovered log counts as committed: recover a group on the survivor with the newest log, and on no other",
+      contested.length > 0 &&
+        `the other survivors are a majority of group ${contested.join(", ")}: start them only after this node serves, or their new writes can be lost`,
       shared.length > 0 &&
         `other survivors have replicas of group ${shared.join(", ")}: compare the plan there. If its log is newer, use --except here and --group there`,
       restarted.length > 0 &&
@@ -73,7 +81,8 @@ export function describeNextSteps(plan: RecoveryPlan, isPartial: boolean): strin
   const entries = new Map(metadata?.entries);
   groups.forEach(({ groupId, nextEntry }) => nextEntry !== null && entries.set(groupId, nextEntry));
   const wanted = [...entries.values()].filter(({ state }) => state === "wanted");
-  const hasPairs = wanted.some(({ witness }) => witness !== undefined);
+  const hasPairs =
+    plan.consensus === undefined && wanted.some(({ witness }) => witness !== undefined);
   const pending = groups.flatMap(({ groupId, action }) =>
     action.kind === "elsewhere" && !action.hasMajority
       ? [{ groupId, where: nodes(action.nodeIds, " or ") }]

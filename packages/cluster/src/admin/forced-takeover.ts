@@ -1,8 +1,11 @@
 import type { Member, RaftClient } from "@dt/raft";
 import { ServerError } from "../errors.ts";
+import type { ReportedGroup } from "../gen/groups.ts";
 import type { GroupAdmin } from "../metadata/group-admin.ts";
 import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
 import { Spread } from "../placement/spread.ts";
+import { isWitnessLost } from "../recovery/recovery-rule.ts";
+import { retryUntil } from "../retry-until.ts";
 import { labelsByNode } from "../zones/labels.ts";
 import { pending } from "./admin-errors.ts";
 import { hasVoters, type ClusterStatus, type GroupRow, type NodeRow } from "./cluster-status.ts";
@@ -47,7 +50,9 @@ export async function planTakeOver(
   }
   const reject = (problem: string): ServerError => rejection(groupId, problem);
   if (!group.hasWitness) {
-    throw reject("the group has no witness; for a group with three replicas, use dt log recover");
+    throw reject(
+      "the group has no witness; for a group with three replicas, use dt cluster recover or dt log recover",
+    );
   }
   if (group.leaderId !== 0) {
     throw reject(
@@ -65,8 +70,7 @@ export async function planTakeOver(
     const ids = running.map(({ nodeId }) => nodeId).join(" and ");
     throw reject(`nodes ${ids} are running; stop the node that you want to abandon`);
   }
-  const [response] = await askNodes(raft, [survivor], timeoutMs);
-  const own = response?.report?.groups.find((each) => each.groupId === groupId);
+  const own = await replicaOn(raft, survivor, groupId, timeoutMs);
   if (own === undefined) {
     throw reject(`node ${survivor.nodeId} no longer responds`);
   }
@@ -95,6 +99,11 @@ export async function takeOver(
   const { groupId, survivor, givenUp } = plan;
   const rowIn = ({ groups }: ClusterStatus): GroupRow | undefined =>
     groups.find((each) => each.groupId === groupId);
+  // With the vote of the witness, the survivor is a majority and needs no new history.
+  await retryUntil(() => replicaOn(raft, survivor, groupId, timeoutMs), {
+    timeoutMs,
+    isDone: (own) => own?.leaderId !== 0 || isWitnessLost(own.witnessFault),
+  });
   const row = rowIn(await admin.look());
   const { leaderId = -1, nodes = [], wantedReplicas: replicas = REPLICAS_WITH_WITNESS } = row ?? {};
   const isBack = (id: number): boolean => (leaderId === 0 ? nodes.some(runs(id)) : leaderId === id);
@@ -118,6 +127,16 @@ export async function takeOver(
   const clusterStatus = await moveTo([survivor.nodeId]);
   const next = nextReplica(clusterStatus, plan);
   return next === null ? clusterStatus : moveTo([survivor.nodeId, next]);
+}
+
+async function replicaOn(
+  raft: RaftClient,
+  node: Member,
+  groupId: number,
+  timeoutMs: number,
+): Promise<ReportedGroup | undefined> {
+  const [response] = await askNodes(raft, [node], timeoutMs);
+  return response?.report?.groups.find((each) => each.groupId === groupId);
 }
 
 /** The eligible replacement with the best spread and then the fewest groups, or null. */

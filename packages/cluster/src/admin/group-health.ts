@@ -127,7 +127,10 @@ function adviceOnOutage(facts: GroupFacts, up: number): string {
     spareOf(facts, up + missing.length) < 0 ||
     (hasWitness && (faults.includes("behind") || faults.includes("absent")));
   if (gone.length > 0 && isStuck && !(hasWitness && faults.includes("silent"))) {
-    const next = hasWitness && up > 0 ? takeOverHint : "Recover the group with dt log recover";
+    const next =
+      hasWitness && up > 0
+        ? takeOverHint
+        : "Recover the group with dt cluster recover or dt log recover";
     const cause = faults.includes("absent") ? "the witness record is lost; " : "";
     return `${outage}: ${cause}${nodes(gone)} was abandoned and must stay stopped. ${next}`;
   }

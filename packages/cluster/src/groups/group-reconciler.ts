@@ -228,6 +228,23 @@ export class GroupReconciler {
     return this.#groups.get(groupId)?.group ?? null;
   }
 
+  /** Restarts a running replica with `voters` as the whole group. Resolves with false if it does not run. */
+  async force(groupId: number, voters: readonly Member[]): Promise<boolean> {
+    const replica = this.#groups.get(groupId);
+    // The recovery has just changed the group's entry, which the replica may be storing.
+    while (replica?.isBusy === true && replica.group !== null) {
+      await Promise.race(this.#work);
+    }
+    if (!replica?.group || this.#isClosed) {
+      return false;
+    }
+    const forcing = this.#parts.hosted.force(replica.group, voters);
+    replica.group = null;
+    this.#begin(replica, replica.record?.revision ?? 0, () => forcing);
+    await forcing;
+    return true;
+  }
+
   /** Stops reconciling. The groups keep running. */
   stop(): void {
     this.#isClosed = true;

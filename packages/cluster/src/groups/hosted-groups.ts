@@ -1,5 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import {
+  encodeConfigPayload,
+  forceMembers,
+  planForcedMembers,
   RaftError,
   type GroupOptions,
   type Member,
@@ -243,6 +246,22 @@ export class HostedGroups {
         return 0;
       }
       throw error;
+    } finally {
+      await log.close();
+    }
+  }
+
+  /** Stops a replica, and makes `voters` the whole group in its log. Rejects like `planForcedMembers` and `forceMembers`. */
+  async force(group: RaftGroup<never>, voters: readonly Member[]): Promise<void> {
+    const { nodeId, groupId, configuration, logLevel: level } = group;
+    await this.#stop(groupId, "failed");
+    const log = this.#data.log(groupId, this.#config.storage);
+    try {
+      log.setIncarnation(group.incarnation);
+      const snapshotConfig = { ...configuration, payload: encodeConfigPayload(configuration) };
+      const wanted = { nodeId, voters, promotesObservers: true, start: [], snapshotConfig };
+      const history = { wallMs: Date.now(), newHistory: { level } };
+      await forceMembers(log, planForcedMembers(await log.open(), { ...wanted, ...history }));
     } finally {
       await log.close();
     }

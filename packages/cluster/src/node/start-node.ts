@@ -53,8 +53,10 @@ import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { BUILT_IN_KINDS, CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { finishResizes } from "../placement/finish-resizes.ts";
+import { finishAbandonments } from "../recovery/abandonment.ts";
 import { applyStaged } from "../recovery/staged-recovery.ts";
-import { addSurvivorService } from "../recovery/survivor-service.ts";
+import { passOnAbandonment, readAbandonment } from "../recovery/stored-abandonment.ts";
+import { addSurvivorService, submitAbandonment } from "../recovery/survivor-service.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { addWitnessService } from "../witness/witness-service.ts";
 import { Announcer } from "../zones/announcer.ts";
@@ -297,6 +299,7 @@ class NodeHost {
         return [];
       },
     );
+    const abandonment = await readAbandonment(directory);
     const stateMachine = new KvStateMachine();
     let snapshots = directory.snapshots(CONFIG_GROUP_ID);
     const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
@@ -430,22 +433,33 @@ class NodeHost {
       logger,
     });
     auditNodeCommands(node.audited, commands, nodeId);
-    const { restart } = this.#settings;
-    if (restart !== undefined) {
-      addSurvivorService({
-        raft,
-        configGroup: group,
-        reconciler,
-        source,
-        security,
-        isAudited: retentionMs > 0,
+    const config = { configGroup: group, stateMachine, client };
+    const recovery = {
+      problem: recoveryProblem,
+      restart: this.#settings.restart,
+      audit: this.#audit,
+    };
+    addSurvivorService({
+      ...config,
+      ...recovery,
+      raft,
+      reconciler,
+      source,
+      security,
+      directory,
+      logger,
+    });
+    leaderTasks.add(
+      (term) => finishAbandonments(term, config),
+      (err) => logger.warn({ err }, "cannot finish a recovery; retrying"),
+    );
+    if (abandonment !== null) {
+      void passOnAbandonment(
         directory,
-        problem: recoveryProblem,
-        restart: () => {
-          logger.warn({}, "restarting to apply a cluster recovery");
-          restart();
-        },
-      });
+        () => submitAbandonment(config, abandonment),
+        () => group.stopped !== null,
+        logger,
+      );
     }
     addWitnessService(commands, group, stateMachine);
     leaderTasks.add((term) => finishResizes(term, group, source, client, groupsLogger));

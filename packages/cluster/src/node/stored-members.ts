@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { tryParseJson } from "@dt/codec/internal";
 import type { Configuration, Logger, Member } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { readText, writeText } from "@dt/raft-log-file/internal";
@@ -8,6 +9,12 @@ const NAME = "members.json";
 export const MEMBERS: z.ZodType<Member[]> = z.array(
   z.object({ nodeId: z.int(), host: z.string(), port: z.int() }),
 );
+
+/** Null if no cluster node of this version has run on the directory, and empty if the file is corrupt. */
+export async function readStoredMembers(data: DataDirectory): Promise<readonly Member[] | null> {
+  const text = await readText(data.fileSystem, join(data.path, NAME));
+  return text === null ? null : (MEMBERS.safeParse(tryParseJson(Buffer.from(text))).data ?? []);
+}
 
 /**
  * A copy of the cluster's nodes outside the log of the config group. A node that cannot open that log asks them for a
@@ -25,7 +32,7 @@ export class StoredMembers {
     this.#logger = logger;
   }
 
-  /** Empty while the cluster has its initial members. */
+  /** Empty at the first start. */
   async read(): Promise<readonly Member[]> {
     const { fileSystem, path } = this.#directory;
     try {
@@ -40,7 +47,8 @@ export class StoredMembers {
   store({ index, members }: Configuration): void {
     const { fileSystem, path } = this.#directory;
     const text = JSON.stringify(members);
-    if (index > 0 && text !== this.#text) {
+    // The initial members never replace later ones, which a node needs during a rebuild.
+    if ((index > 0 || this.#text === null) && text !== this.#text) {
       this.#text = text;
       this.written = this.written
         .then(() => writeText(fileSystem, join(path, NAME), text))

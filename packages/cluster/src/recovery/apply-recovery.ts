@@ -16,6 +16,7 @@ import type { GroupPlan } from "./group-plan.ts";
 import { OfflineReplica, type ReplicaFindings } from "./offline-replica.ts";
 import { putGroupEntry, recoveredEntry } from "./recovered-groups.ts";
 import { forcedPlan, type RecoveryPlan } from "./recovery-plan.ts";
+import { writeAbandonment } from "./stored-abandonment.ts";
 
 /**
  * Applies a plan of `planRecovery`. **Writes that only the nodes in `plan.gone` had are lost.** Each recovered group starts a
@@ -43,6 +44,19 @@ export async function applyRecovery(
     const rank = ({ groupId }: GroupPlan): number => (plan.offsets.commands.has(groupId) ? 0 : 1);
     for (const group of plan.groups.toReversed().toSorted((a, b) => rank(a) - rank(b))) {
       await recoverGroup(data, plan, group, dropped);
+    }
+    if (plan.consensus !== undefined) {
+      const groups = plan.groups.flatMap(({ groupId, entry, nextEntry, action }) =>
+        entry === null || nextEntry === null
+          ? []
+          : {
+              groupId,
+              incarnation: entry.incarnation,
+              members: [...nextEntry.members],
+              isEmptied: action.kind === "restart",
+            },
+      );
+      await writeAbandonment(data, { ...plan.consensus, gone: [...plan.gone], groups });
     }
     if (plan.groups[0]?.groupId === CONFIG_GROUP_ID) {
       await clearOwnAbandonment(dataDir);
@@ -87,7 +101,9 @@ async function recoverGroup(
   { groupId, action, entry, nextEntry, began, problem, retainedIndex = 0 }: GroupPlan,
   dropped: DroppedFiles,
 ): Promise<void> {
-  const isReplaced = action.kind === "restart" || action.kind === "elsewhere";
+  // Otherwise the entry changes later, and the node then sets the files of an emptied group aside.
+  const writesEntry = plan.consensus === undefined;
+  const isReplaced = (action.kind === "restart" && writesEntry) || action.kind === "elsewhere";
   if (isReplaced && problem !== null && (nextEntry ?? entry)?.members.includes(plan.nodeId)) {
     await dropped.move(groupId);
   }
@@ -96,7 +112,7 @@ async function recoverGroup(
   const appendsAsOnlyVoter = action.kind === "leave" && commands !== undefined;
   const unforced = appendsAsOnlyVoter ? action.asOnlyVoter : undefined;
   const members = action.kind === "force" ? action.members : unforced;
-  if (action.kind === "force" && entry !== null && nextEntry === null) {
+  if (action.kind === "force" && entry !== null && (nextEntry === null || !writesEntry)) {
     await holdMembers(
       data,
       groupId,
@@ -115,7 +131,13 @@ async function recoverGroup(
       );
     });
   }
-  if (!isReplaced && began !== null && nextEntry !== null && plan.metadata !== null) {
+  if (
+    writesEntry &&
+    !isReplaced &&
+    began !== null &&
+    nextEntry !== null &&
+    plan.metadata !== null
+  ) {
     // A starting node replays old metadata. With a later revision in its record, it does not follow the old members.
     const revision = plan.metadata.revision + 1;
     const record = { entry: nextEntry, revision, phase: "here", began } as const;

@@ -1,11 +1,13 @@
-import type { Configuration, Member, RaftClient } from "@dt/raft";
+import type { Member, RaftClient } from "@dt/raft";
 import { NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { RpcError } from "@dt/rpc";
 import { formatAddress, type HostPort } from "../address.ts";
 import { argumentError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
+import { nextStartMs, type Abandonment } from "./abandonment.ts";
 import { compare } from "./offline-replica.ts";
+import { ABANDON_LEVEL, ascending, isWitnessLost, mustForce, replicasOf } from "./recovery-rule.ts";
 import {
   askSurvivor,
   type KnownGroup,
@@ -22,7 +24,7 @@ const UNREACHABLE: ReadonlySet<string> = new Set([
 ]);
 
 /** What a cluster recovery does with one group. */
-export type GroupChoice = { readonly groupId: number; readonly kind: string } &
+export type GroupChoice = KnownGroup &
   /** `keep`: its majority has survived. `empty`: no survivor has a replica. `skip`: the surviving replicas do not run. */
   (
     | { readonly action: "keep" | "empty" | "skip" }
@@ -31,6 +33,7 @@ export type GroupChoice = { readonly groupId: number; readonly kind: string } &
         readonly action: "force";
         readonly from: SurvivingReplica;
         readonly missing: number;
+        readonly voters: readonly Member[];
         /** The survivors whose replica does not run. Their logs may be newer. */
         readonly uncompared: readonly number[];
       }
@@ -44,9 +47,11 @@ export interface ClusterPlan {
   readonly isFenced: boolean;
   /** The config group is the first. */
   readonly groups: readonly GroupChoice[];
+  /** Null if the config group is forced. */
+  readonly consensus: { readonly leader: Member; readonly abandon: Abandonment } | null;
 }
 
-/** Changes nothing. Resolves with null if a majority is reachable. Rejects with DT_SERVER_ARGUMENT or the error of a node. */
+/** Changes nothing. Resolves with null if no group needs a recovery that the nodes support. Rejects with DT_SERVER_ARGUMENT or the error of a node. */
 export async function planClusterRecovery(
   raft: RaftClient,
   timeoutMs: number,
@@ -54,7 +59,7 @@ export async function planClusterRecovery(
   // The survivors need an election timeout to notice the loss of their leader. A log that is still opening may be the newest.
   const found = await retryUntil(() => findSurvivors(raft, timeoutMs), {
     timeoutMs,
-    isDone: (nodes) => followerOfLost(nodes) === undefined && !nodes.some(isOpening),
+    isDone: (nodes) => !isElecting(nodes) && !nodes.some(isOpening),
   });
   const configs = found.flatMap(({ replicas }) => replicas.filter(isConfig)).toSorted(newestFirst);
   const [config] = configs;
@@ -64,22 +69,55 @@ export async function planClusterRecovery(
   const { members } = config.configuration;
   const keep = members.filter((member) => found.some(({ nodeId }) => nodeId === member.nodeId));
   const ids = keep.map(({ nodeId }) => nodeId);
-  if (hasQuorum(config.configuration, ids)) {
+  const isForced = mustForce(config.configuration, ids);
+  const leader = keep.find(({ nodeId }) => nodeId === config.leaderId);
+  if (!isForced && (leader === undefined || config.level < ABANDON_LEVEL)) {
     return null;
   }
-  const follower = followerOfLost(found);
+  const embedded = keep.find(({ nodeId }) =>
+    found.some((each) => each.nodeId === nodeId && each.isEmbedded),
+  );
+  if (isForced && embedded !== undefined) {
+    throw needsStop(embedded);
+  }
+  const follower = isForced ? configs.find(({ leaderId }) => leaderId !== 0) : undefined;
   if (follower !== undefined) {
     throw argumentError(
       `node ${follower.nodeId} still has node ${follower.leaderId} as its leader, so the majority is only unreachable from this machine`,
     );
   }
   const survivors = found.filter(({ nodeId }) => ids.includes(nodeId));
-  const owner = survivors.find(({ nodeId }) => nodeId === config.nodeId);
+  const owner = survivors.find(({ nodeId }) => nodeId === (leader ?? config).nodeId);
   if (owner === undefined) {
     throw argumentError(`node ${config.nodeId} is not a member of the cluster; stop it`);
   }
+  const known = [
+    { groupId: CONFIG_GROUP_ID, incarnation: config.incarnation, kind: "config" },
+    ...knownGroups(owner, survivors),
+  ];
+  const groups = choose(known, survivors, keep, isForced);
+  const forced = groups.filter((group) => group.action === "force");
+  // A pod with a new volume has already removed its former id from the config group.
+  const named = isForced ? [] : forced.flatMap(({ from }) => replicasOf(from.configuration));
+  const gone = ascending([...members.map(({ nodeId }) => nodeId), ...named]).filter(
+    (id) => !ids.includes(id),
+  );
+  const isFenced = forced.every(({ from }) => from.level >= NEW_HISTORY_LEVEL);
+  const changed = groups.flatMap((group) => changeOf(group, survivors, owner));
+  const abandon = { startMs: nextStartMs(config.configuration), gone, voters: [], groups: changed };
+  const consensus = leader === undefined ? null : { leader, abandon };
+  return changed.length === 0 ? null : { keep, gone, isFenced, groups, consensus };
+}
+
+function choose(
+  groups: readonly KnownGroup[],
+  survivors: readonly Survivor[],
+  keep: readonly Member[],
+  isConfigForced: boolean,
+): GroupChoice[] {
+  const ids = keep.map(({ nodeId }) => nodeId);
   const replicas = Map.groupBy(
-    survivors.flatMap((each) => each.replicas),
+    survivors.flatMap((each) => each.replicas).toSorted(newestFirst),
     ({ groupId }) => groupId,
   );
   const stopped = Map.groupBy(
@@ -88,35 +126,47 @@ export async function planClusterRecovery(
     ),
     ({ groupId }) => groupId,
   );
-  const others = knownGroups(owner, survivors).map(
-    ({ groupId, incarnation, kind }): GroupChoice => {
-      const all = (replicas.get(groupId) ?? []).filter((each) => each.incarnation === incarnation);
-      const [from] = all.filter(isVoter).toSorted(newestFirst);
-      if (from === undefined) {
-        return { groupId, kind, action: stopped.has(groupId) || all.length > 0 ? "skip" : "empty" };
-      }
-      return hasQuorum(from.configuration, ids)
-        ? { groupId, kind, action: "keep" }
-        : forced(
-            kind,
-            from,
-            all,
-            stopped.get(groupId)?.map(({ nodeId }) => nodeId),
-          );
-    },
-  );
-  const groups = [forced("config", config, configs), ...others];
-  return {
-    keep,
-    gone: members
-      .map(({ nodeId }) => nodeId)
-      .filter((id) => !ids.includes(id))
-      .toSorted((a, b) => a - b),
-    isFenced: groups.every(
-      (each) => each.action !== "force" || each.from.level >= NEW_HISTORY_LEVEL,
-    ),
-    groups,
-  };
+  return groups.map((group): GroupChoice => {
+    const { groupId, incarnation } = group;
+    const all = (replicas.get(groupId) ?? []).filter((each) => each.incarnation === incarnation);
+    const voter = all.find((each) => isConfig(each) || isVoter(each));
+    // Only a running node can promote a replica that was being added, so that waits for the config group.
+    const added = all.find(({ nodeId, configuration }) => configuration.observers.includes(nodeId));
+    const from = voter ?? (isConfigForced ? undefined : added);
+    if (from === undefined) {
+      return { ...group, action: stopped.has(groupId) || added !== undefined ? "skip" : "empty" };
+    }
+    // Forcing the config group deletes the witness records.
+    if (!mustForce(from.configuration, isConfigForced ? ids : withWitness(from, ids))) {
+      return { ...group, action: "keep" };
+    }
+    const holders = [from.nodeId, ...replicasOf(from.configuration)];
+    return {
+      ...group,
+      action: "force",
+      from,
+      missing: Math.max(0, ...all.map(({ heardCommitIndex }) => heardCommitIndex - from.index)),
+      voters: keep.filter(({ nodeId }) => holders.includes(nodeId)),
+      uncompared: stopped.get(groupId)?.map(({ nodeId }) => nodeId) ?? [],
+    };
+  });
+}
+
+/** An empty group starts on a node that waits for it, or else on `owner`. */
+function changeOf(
+  group: GroupChoice,
+  survivors: readonly Survivor[],
+  owner: Survivor,
+): Abandonment["groups"] {
+  const { groupId, incarnation, action } = group;
+  if (action === "keep" || action === "skip") {
+    return [];
+  }
+  const isWaiting = ({ hosted }: Survivor): boolean =>
+    hosted.some((each) => each.groupId === groupId);
+  const nodes = action === "force" ? group.voters : [survivors.find(isWaiting) ?? owner];
+  const members = nodes.map(({ nodeId }) => nodeId);
+  return [{ groupId, incarnation, members, isEmptied: action === "empty" }];
 }
 
 /** The latest incarnation of each group, by id. A survivor can run a group whose entry `owner` has stored but not applied. */
@@ -143,10 +193,7 @@ async function findSurvivors(raft: RaftClient, timeoutMs: number): Promise<Survi
     asked.add(name);
     const survivor = await askSurvivor(raft, address, timeoutMs).catch((cause: unknown) => {
       if (cause instanceof RpcError && cause.remoteCode === "DT_RPC_UNKNOWN_COMMAND") {
-        throw argumentError(
-          `the node at ${name} cannot recover while it runs; use dt log recover`,
-          { cause },
-        );
+        throw needsStop(address, { cause });
       }
       return cause instanceof RpcError && UNREACHABLE.has(cause.code)
         ? null
@@ -162,29 +209,33 @@ async function findSurvivors(raft: RaftClient, timeoutMs: number): Promise<Survi
   return [...found.values()];
 }
 
-/** A replica of the config group that has a leader, although too few voters have responded. */
-function followerOfLost(nodes: readonly Survivor[]): SurvivingReplica | undefined {
+/** Whether a replica has yet to lose its leader, or the config group or a pair has yet to elect one. */
+function isElecting(nodes: readonly Survivor[]): boolean {
   const ids = nodes.map(({ nodeId }) => nodeId);
-  return nodes
-    .flatMap(({ replicas }) => replicas.filter(isConfig))
-    .find(({ leaderId, configuration }) => leaderId !== 0 && !hasQuorum(configuration, ids));
-}
-
-function forced(
-  kind: string,
-  from: SurvivingReplica,
-  all: readonly SurvivingReplica[],
-  uncompared: readonly number[] = [],
-): GroupChoice {
-  const missing = Math.max(0, ...all.map(({ heardCommitIndex }) => heardCommitIndex - from.index));
-  return { groupId: from.groupId, kind, action: "force", from, missing, uncompared };
-}
-
-/** Witnesses do not count: the recovery deletes their records. */
-function hasQuorum({ voters, nextVoters }: Configuration, ids: readonly number[]): boolean {
-  return [voters, nextVoters].every(
-    (half) => half.length === 0 || 2 * half.filter((id) => ids.includes(id)).length > half.length,
+  const all = nodes.flatMap(({ replicas }) => replicas);
+  const [config] = all.filter(isConfig).toSorted(newestFirst);
+  if (config === undefined || mustForce(config.configuration, ids)) {
+    return all.some((each) => isConfig(each) && each.leaderId !== 0);
+  }
+  return (
+    config.level >= ABANDON_LEVEL &&
+    all.some((replica) => {
+      const { configuration, leaderId } = replica;
+      return mustForce(configuration, withWitness(replica, ids))
+        ? leaderId !== 0
+        : !ids.includes(leaderId) && (replica === config || mustForce(configuration, ids));
+    })
   );
+}
+
+/** Adds the witness of a replica's group, unless it has rejected that replica or has lost its record. */
+function withWitness({ configuration, witnessFault }: SurvivingReplica, ids: number[]): number[] {
+  return isWitnessLost(witnessFault) ? ids : [...ids, ...(configuration.witnesses ?? [])];
+}
+
+function needsStop(node: HostPort, options?: ErrorOptions): Error {
+  const message = `the node at ${formatAddress(node)} cannot recover while it runs; use dt log recover`;
+  return argumentError(message, options);
 }
 
 function isConfig({ groupId }: SurvivingReplica): boolean {

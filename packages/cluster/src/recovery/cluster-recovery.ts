@@ -7,6 +7,7 @@ import type { ClusterStatus } from "../admin/cluster-status.ts";
 import { ServerError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
+import { ABANDONMENT_KEY } from "./abandonment.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
 import { UNFINISHED_KEY, type RecoveryPart } from "./staged-recovery.ts";
 import { askSurvivor } from "./survivor-service.ts";
@@ -14,24 +15,63 @@ import { askSurvivor } from "./survivor-service.ts";
 /** A node verifies all of its logs before it applies its part. */
 const RESTART_MS = 600_000;
 
+/** The value of `UNFINISHED_KEY` if the config group was not forced, so that its witness records are valid. */
+const UNFORCED = "unforced";
+
 /**
- * Restarts each node that has a chosen log. The config group is last, so the cluster has no majority until every group is
- * recovered, and an interrupted recovery can be planned again. Rejects with DT_SERVER_GROUP_PENDING or the error of a node.
+ * If the config group is forced, this restarts each node that has a chosen log. That group is last, so the cluster has no majority
+ * until every group is recovered. Otherwise only the forced replicas restart. An interrupted recovery can be planned again.
+ * Rejects with DT_SERVER_GROUP_PENDING or the error of a node.
  */
 export async function applyClusterRecovery(
   raft: RaftClient,
-  { keep, groups }: ClusterPlan,
+  { keep, groups, consensus }: ClusterPlan,
   timeoutMs: number,
   onRestart: (nodeId: number) => void,
 ): Promise<void> {
+  const memberOf = (id: number): Member => keep.find(({ nodeId }) => nodeId === id) as Member;
+  if (consensus !== null) {
+    // First, so that the lost nodes cannot continue a group beside its forced log.
+    await abandonNodes(raft, consensus, timeoutMs);
+    for (const { from, voters } of groups.filter((group) => group.action === "force")) {
+      const request = { force: from.groupId, incarnation: from.incarnation, voters: [...voters] };
+      await askSurvivor(raft, memberOf(from.nodeId), timeoutMs, request);
+    }
+    return;
+  }
   const emptied = groups.flatMap(({ groupId, action }) => (action === "empty" ? groupId : []));
   const chosen = groups.flatMap((group) => (group.action === "force" ? group.from : []));
   for (const [nodeId, replicas] of [...Map.groupBy(chosen, (each) => each.nodeId)].toReversed()) {
     onRestart(nodeId);
-    const node = keep.find((member) => member.nodeId === nodeId) as Member;
     const part = { keep: [...keep], groups: replicas.map(({ groupId }) => groupId), emptied };
-    await applyPart(raft, node, part, timeoutMs);
+    await applyPart(raft, memberOf(nodeId), part, timeoutMs);
   }
+}
+
+async function abandonNodes(
+  raft: RaftClient,
+  { leader, abandon }: NonNullable<ClusterPlan["consensus"]>,
+  timeoutMs: number,
+): Promise<void> {
+  await askSurvivor(raft, leader, timeoutMs, { abandon, mustBeSilent: true });
+  await metadataOf(raft).cas(UNFINISHED_KEY, { revision: 0 }, UNFORCED);
+  const isPending = await retryUntil(async () => Boolean(await textAt(raft, ABANDONMENT_KEY)), {
+    timeoutMs,
+    isDone: (now) => !now,
+  });
+  if (isPending) {
+    const groups = [{ groupId: CONFIG_GROUP_ID, reason: "the lost nodes are still members" }];
+    throw new ServerError({ code: "DT_SERVER_GROUP_PENDING", groups });
+  }
+}
+
+function metadataOf(raft: RaftClient): KvClient {
+  return new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
+}
+
+async function textAt(raft: RaftClient, key: string): Promise<string | null> {
+  const node = await metadataOf(raft).get(key);
+  return node?.kind === "value" ? node.value.toString() : null;
 }
 
 async function applyPart(
@@ -61,21 +101,22 @@ export async function finishClusterRecovery(
   raft: RaftClient,
   timeoutMs: number,
 ): Promise<ClusterStatus | null> {
-  const metadata = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
-  if ((await metadata.get(UNFINISHED_KEY)) === null) {
+  const unfinished = await textAt(raft, UNFINISHED_KEY);
+  if (unfinished === null) {
     return null;
   }
   const admin = new ClusterAdmin(raft, { timeoutMs });
   const status = await admin.until((now) => leaderless(now).length === 0);
   await dropLostZones(admin, status);
   const pairs = status.groups.filter(
-    ({ hasWitness, state, leaderId }) => hasWitness && state === "wanted" && leaderId !== 0,
+    ({ hasWitness, state, leaderId }) =>
+      unfinished !== UNFORCED && hasWitness && state === "wanted" && leaderId !== 0,
   );
   await Promise.all(pairs.map(({ groupId }) => admin.groups.renewWitness(groupId)));
   if (leaderless(status).length > 0) {
     throw pending(status, leaderless(status));
   }
-  await metadata.delete(UNFINISHED_KEY);
+  await metadataOf(raft).delete(UNFINISHED_KEY);
   return admin.look();
 }
 

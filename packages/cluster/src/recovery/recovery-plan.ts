@@ -6,19 +6,24 @@ import {
   type ForcedPlan,
   type LogState,
   type Member,
+  type RaftLog,
   type SnapshotMeta,
 } from "@dt/raft";
 import { LogError } from "@dt/raft-log-file";
 import { openReadOnly, restoreStatus, type ReadOnlyView } from "@dt/raft-log-file/internal";
+import { formatAddress } from "../address.ts";
 import { argumentError } from "../errors.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, PARTITION_KIND } from "../metadata/names.ts";
+import { readStoredMembers } from "../node/stored-members.ts";
+import { nextStartMs } from "./abandonment.ts";
 import { readMetadata, type ClusterMetadata } from "./cluster-metadata.ts";
 import type { GroupAction, GroupPlan, OffsetPlan, Replay } from "./group-plan.ts";
 import { requireQueue, useKind, type OfflineOptions } from "./offline-kinds.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 import { recoveredEntry, restartedEntry } from "./recovered-groups.ts";
+import { ABANDON_LEVEL, ascending, mustForce, replicasOf } from "./recovery-rule.ts";
 
 /** Options of `planRecovery`. */
 export interface RecoveryOptions extends OfflineOptions {
@@ -26,7 +31,7 @@ export interface RecoveryOptions extends OfflineOptions {
   readonly keep: readonly Member[];
   /** The initial members of the cluster. Required only if its members have never changed. */
   readonly start?: readonly Member[] | undefined;
-  /** Recover only these groups, and leave the cluster metadata unchanged. Default: all groups. */
+  /** Force only these groups, even if their majority is kept, and leave the cluster metadata unchanged. Default: all groups. */
   readonly groups?: readonly number[] | undefined;
   /** Leave the logs of these groups unchanged. */
   readonly except?: readonly number[] | undefined;
@@ -45,6 +50,10 @@ export interface RecoveryPlan {
   readonly offsets: OffsetPlan;
   /** Further entries for the config group. @internal */
   readonly commands?: ForcedMembers["commands"];
+  /** Set if the config group keeps its majority, and changes through consensus after the start. @internal */
+  readonly consensus?: { readonly startMs: number; readonly voters: Member[] } | undefined;
+  /** The forced groups in which the other survivors are a majority, so that this node must start before them. @internal */
+  readonly contested?: readonly number[];
   /** The kept nodes other than this one. */
   readonly otherSurvivors: readonly number[];
   /** The nodes that must never start again. */
@@ -60,6 +69,7 @@ type Force = Extract<GroupAction, { kind: "force" }>;
 interface LocalReplica {
   readonly force: Force;
   readonly mayLackEnd: boolean;
+  readonly level: number;
 }
 
 /**
@@ -97,6 +107,7 @@ class Planner {
   /** Only for the groups with corrupt logs. */
   readonly #retained = new Map<number, { retainedIndex: number }>();
   #metadata: ClusterMetadata | null = null;
+  #consensus: RecoveryPlan["consensus"];
 
   constructor(view: ReadOnlyView, request: RecoveryOptions, records: Records, stored: number[]) {
     this.#view = view;
@@ -115,7 +126,7 @@ class Planner {
     }
     const groups: GroupPlan[] = [];
     for (const groupId of ascending(named ?? [CONFIG_GROUP_ID])) {
-      groups.push(await this.#planForced(groupId));
+      groups.push(await this.#planNamed(groupId));
     }
     if (named === undefined) {
       const all = ascending([...this.#stored, ...(this.#metadata?.entries.keys() ?? [])]);
@@ -138,7 +149,11 @@ class Planner {
     const offsets = await this.#planOffsets(groups);
     const { path: dataDir, peers } = this.#view.data;
     const starts = peers.ownStart?.number;
-    return { dataDir, starts, nodeId, groups, metadata, offsets, otherSurvivors, ...nodes };
+    const contested = groups.flatMap(({ groupId, action }) =>
+      action.kind === "force" && this.#hasQuorum(action.before, nodeId) ? groupId : [],
+    );
+    const rest = { ...nodes, contested, consensus: this.#consensus };
+    return { dataDir, starts, nodeId, groups, metadata, offsets, otherSurvivors, ...rest };
   }
 
   async #planOffsets(groups: readonly GroupPlan[]): Promise<OffsetPlan> {
@@ -166,26 +181,53 @@ class Planner {
     };
   }
 
-  /** The config group, and a group that the operator named, are forced even if their majority is kept. */
-  async #planForced(groupId: number): Promise<GroupPlan> {
+  /** Plans the config group, or one that the operator named because the other kept replicas are unusable. */
+  async #planNamed(groupId: number): Promise<GroupPlan> {
     const { data } = this.#view;
     if (!this.#stored.has(groupId)) {
       throw argumentError(`${data.path} has no data for group ${groupId}`);
     }
     const entry = this.#entryOf(groupId);
-    const { force } = await this.#examine(groupId, entry);
+    const { force, level } = await this.#examine(groupId, entry);
+    let action: GroupAction = force;
+    if (
+      this.#request.groups === undefined &&
+      level >= ABANDON_LEVEL &&
+      (await this.#canAgree(force))
+    ) {
+      this.#consensus = { startMs: nextStartMs(force.before), voters: [...this.#request.keep] };
+      const end = `after entry ${force.lastIndex} of term ${force.term}`;
+      action = { kind: "leave", reason: `its majority is kept; this log ends ${end}` };
+    }
     if (groupId === CONFIG_GROUP_ID) {
       this.#metadata = await readMetadata(this.#view);
     }
     return {
       groupId,
-      action: force,
+      action,
       entry,
       nextEntry: null,
       began: null,
       problem: null,
       ...this.#retained.get(groupId),
     };
+  }
+
+  /** Whether the survivors can change the config group through consensus. */
+  async #canAgree({ before, foundIndex, members: { voters } }: Force): Promise<boolean> {
+    // A bare raft server has no such file, and no code that finishes a recovery.
+    const stored = await readStoredMembers(this.#view.data);
+    const [was, is] = [stored, voters].map((list) =>
+      list
+        ?.filter(({ nodeId }) => nodeId === this.#nodeId)
+        .map(formatAddress)
+        .join(),
+    );
+    // Only a forced log separates a drill from the nodes that it leaves out.
+    const mayBeCopy = was !== is && this.#gone.size > 0;
+    // An only voter agrees with itself, and a corrupt log may not start without the lost nodes.
+    const isShared = mustForce(before, [this.#nodeId]) && foundIndex === null;
+    return stored !== null && !mayBeCopy && isShared && this.#hasQuorum(before);
   }
 
   async #planGroup(groupId: number, entry: GroupEntry | null): Promise<GroupPlan> {
@@ -331,7 +373,8 @@ class Planner {
         stored,
         ...end,
       } as const;
-      return { force, mayLackEnd: replica.log.lostEnd !== null };
+      const { level = 0 }: RaftLog = replica.log;
+      return { force, level, mayLackEnd: replica.log.lostEnd !== null };
     });
   }
 
@@ -346,12 +389,12 @@ class Planner {
       : (entry.founders ?? []).map((nodeId) => ({ nodeId, host: "", port: 0 }));
   }
 
-  /** Witnesses do not count: the recovery of the config group deletes their records. */
-  #hasQuorum({ voters, nextVoters }: Configuration, withoutId: number = 0): boolean {
-    return [voters, nextVoters].every(
-      (half) =>
-        half.length === 0 ||
-        2 * half.filter((id) => id !== withoutId && this.#isKept(id)).length > half.length,
+  /** Witnesses do not count, because a stopped node cannot know whether they would vote. */
+  #hasQuorum(configuration: Configuration, withoutId: number = 0): boolean {
+    const ids = this.#request.keep.map(({ nodeId }) => nodeId);
+    return !mustForce(
+      configuration,
+      ids.filter((id) => id !== withoutId),
     );
   }
 
@@ -373,12 +416,4 @@ function problemOf(error: unknown): string {
     return "this node is not a voter of the group";
   }
   throw error;
-}
-
-function replicasOf({ voters, nextVoters, witnesses = [] }: Configuration): number[] {
-  return ascending([...voters, ...nextVoters]).filter((id) => !witnesses.includes(id));
-}
-
-function ascending(ids: Iterable<number>): number[] {
-  return [...new Set(ids)].toSorted((a, b) => a - b);
 }

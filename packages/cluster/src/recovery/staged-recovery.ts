@@ -1,5 +1,4 @@
-// A running node cannot rewrite its logs. It stores its part of a cluster recovery, restarts, and applies that part before it
-// opens any group.
+// Without the config group, a node stores its part of a cluster recovery, restarts, and applies that part before it opens any group.
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { errorCodeOf, messageOf } from "@dt/codec/internal";
@@ -10,6 +9,7 @@ import * as z from "zod";
 import { auditKey, type AuditRecord } from "../audit/audit-record.ts";
 import { argumentError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { ID, MEMBERS } from "./abandonment.ts";
 import { applyRecovery } from "./apply-recovery.ts";
 import type { OfflineOptions } from "./offline-kinds.ts";
 import { putMetadata } from "./recovered-groups.ts";
@@ -24,13 +24,12 @@ const PROCESS = randomUUID();
 /** This key of the cluster metadata exists from the recovery of the config group until the last step of the cluster recovery. */
 export const UNFINISHED_KEY = "unfinished-recovery";
 
-const id = z.int().min(1).max(0xffff_ffff);
-const PART = z.object({
-  keep: z.array(z.object({ nodeId: id, host: z.string(), port: z.int() })),
+export const PART = z.object({
+  keep: MEMBERS,
   /** The groups that continue from this node's log. */
-  groups: z.array(id).min(1),
+  groups: z.array(ID).min(1),
   /** The groups that start empty on this node, if it recovers the config group. */
-  emptied: z.array(id),
+  emptied: z.array(ID),
 });
 
 /** One node's part of a cluster recovery. */
@@ -39,11 +38,6 @@ export type RecoveryPart = z.output<typeof PART>;
 interface Staged extends RecoveryPart {
   /** Null without an audit trail. */
   readonly caller: Pick<AuditRecord, "user" | "address"> | null;
-}
-
-/** Returns null for an invalid part. */
-export function parsePart(value: unknown): RecoveryPart | null {
-  return PART.safeParse(value).data ?? null;
 }
 
 export function stageRecovery({ path, fileSystem }: DataDirectory, staged: Staged): Promise<void> {
@@ -104,10 +98,19 @@ async function planPart(
   const plan =
     except.length === 0 ? whole : await planRecovery(dataDir, { ...options, keep, except });
   const timeMs = Date.now();
-  const detail = `kept nodes ${keep.map(({ nodeId }) => nodeId).join()}; abandoned nodes ${plan.gone.join()}${emptied.length === 0 ? "" : `; emptied groups ${emptied.join()}`}`;
+  const detail = describeRecovery(keep, plan.gone, emptied);
   const record = { timeMs, ...caller, action: "recover", target: "", detail, outcome: "ok" };
   const audit = caller === null ? [] : [putMetadata(auditKey(timeMs), JSON.stringify(record))];
   return { ...plan, commands: [putMetadata(UNFINISHED_KEY, ""), ...audit] };
+}
+
+/** The detail of a recovery's audit record. */
+export function describeRecovery(
+  keep: readonly Member[],
+  gone: readonly number[],
+  emptied: readonly number[],
+): string {
+  return `kept nodes ${keep.map(({ nodeId }) => nodeId).join()}; abandoned nodes ${gone.join()}${emptied.length === 0 ? "" : `; emptied groups ${emptied.join()}`}`;
 }
 
 /** A running node does not know of corruption in old entries, so nobody has confirmed their loss. */

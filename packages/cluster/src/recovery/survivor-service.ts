@@ -1,14 +1,26 @@
-import type { Configuration, Member, RaftClient, RaftGroup, RaftServer } from "@dt/raft";
+import { tryParseJson } from "@dt/codec/internal";
+import { asServiceError, RaftError } from "@dt/raft";
+import type { Configuration, Logger, Member, RaftClient, RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
-import { asyncHandler, ServiceError, Status, type RpcClient } from "@dt/rpc";
-import { connectWithin } from "../admin/node-reports.ts";
-import { callerOf } from "../audit/audit-trail.ts";
+import { asyncHandler, ServiceError, Status, type PeerInfo, type RpcClient } from "@dt/rpc";
+import * as z from "zod";
+import { askNodes, connectWithin } from "../admin/node-reports.ts";
+import { callerOf, type AuditTrail } from "../audit/audit-trail.ts";
 import { RECOVER_COMMAND } from "../commands.ts";
 import { ServerError } from "../errors.ts";
 import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
 import type { MetadataSource } from "../metadata/local-metadata.ts";
 import type { ClusterSecurity } from "../node/node-options.ts";
-import { parsePart, stageRecovery, type RecoveryPart } from "./staged-recovery.ts";
+import {
+  ABANDONMENT,
+  ID,
+  MEMBERS,
+  storeAbandonment,
+  type Abandonment,
+  type AbandonmentParts,
+} from "./abandonment.ts";
+import { mustForce } from "./recovery-rule.ts";
+import { describeRecovery, PART, stageRecovery, type RecoveryPart } from "./staged-recovery.ts";
 
 /** A running replica. `term`, `index` and `timestampMs` describe its last entry. */
 export interface SurvivingReplica {
@@ -21,6 +33,8 @@ export interface SurvivingReplica {
   readonly heardCommitIndex: number;
   readonly leaderId: number;
   readonly level: number;
+  /** Absent up to 0.5.0. */
+  readonly witnessFault?: string;
   readonly configuration: Configuration;
 }
 
@@ -31,6 +45,8 @@ export interface Survivor {
   readonly runId: string;
   /** Why the node dropped its part of a recovery at this start, or an empty string. */
   readonly problem: string;
+  /** The node cannot restart itself. */
+  readonly isEmbedded?: boolean;
   readonly replicas: readonly SurvivingReplica[];
   /** The groups that the node has or should have a replica of. */
   readonly hosted: readonly (KnownGroup & Pick<GroupReport, "phase">)[];
@@ -40,63 +56,159 @@ export interface Survivor {
 
 export type KnownGroup = Pick<GroupReport, "groupId" | "incarnation" | "kind">;
 
-interface SurvivorParts {
+const REQUEST = z.union([
+  PART,
+  /** For the leader of the config group. With `mustBeSilent`, it first checks that it cannot reach the nodes either. */
+  z.object({ abandon: ABANDONMENT, mustBeSilent: z.boolean() }),
+  /** Forces one group while the node keeps running. */
+  z.object({ force: ID, incarnation: z.number(), voters: MEMBERS }),
+]);
+
+type Request = z.output<typeof REQUEST>;
+
+const RESPONSE_MS = 2000;
+const SUBMIT_MS = 10_000;
+
+interface SurvivorParts extends AbandonmentParts {
   readonly raft: RaftServer;
-  readonly configGroup: RaftGroup;
   readonly reconciler: GroupReconciler;
   readonly source: MetadataSource;
   readonly security: ClusterSecurity;
-  readonly isAudited: boolean;
+  readonly audit: AuditTrail | null;
   readonly directory: DataDirectory;
   readonly problem: string;
-  readonly restart: () => void;
+  readonly logger: Logger;
+  readonly restart: (() => void) | undefined;
 }
 
 /** Lets administrators query this node without a quorum, and give it a part of a recovery. Both messages are JSON. */
 export function addSurvivorService(parts: SurvivorParts): void {
-  const { raft, configGroup, security, problem } = parts;
-  const runId = crypto.randomUUID();
+  const { raft, configGroup, security, problem, restart } = parts;
+  const self = { nodeId: raft.nodeId, runId: crypto.randomUUID(), problem, isEmbedded: !restart };
   let isStaging = false;
+  const stage = async (part: RecoveryPart, peer: PeerInfo): Promise<void> => {
+    if (restart === undefined) {
+      throw rejection(parts, "needs dt log recover, because the node is embedded");
+    }
+    if (isStaging || configGroup.leader() !== null) {
+      throw rejection(
+        parts,
+        isStaging ? "is not the first" : "is outdated, because the config group has a leader",
+      );
+    }
+    isStaging = true;
+    const caller = parts.audit && callerOf(peer, () => false);
+    parts.logger.warn({}, "restarting to apply a cluster recovery");
+    // A write that fails may still have staged the part, which must not wait for a later start.
+    await stageRecovery(parts.directory, { ...part, caller }).finally(() => setImmediate(restart));
+  };
+  const carryOut = (request: Request, peer: PeerInfo): Promise<void> => {
+    if ("abandon" in request) {
+      return abandon(parts, request.abandon, request.mustBeSilent, peer);
+    }
+    return "force" in request ? force(parts, request) : stage(request, peer);
+  };
   const handler = asyncHandler(async ({ connection: { peer } }, body) => {
-    if (!security.isAdmin(peer.identity)) {
+    const { data: request } = REQUEST.safeParse(tryParseJson(body));
+    // A node passes on the abandonment in its data directory.
+    const isFromNode =
+      request !== undefined && "abandon" in request && (security.isMember?.(peer.identity) ?? true);
+    if (!isFromNode && !security.isAdmin(peer.identity)) {
       throw new ServiceError(
         Status.denied,
         "DT_RPC_DENIED",
         "only a cluster administrator may recover the cluster",
       );
     }
-    if (body.length > 0) {
-      const part = parsePart(JSON.parse(body.toString()));
-      if (part === null || isStaging || configGroup.leader() !== null) {
-        const conflict = isStaging
-          ? "is not the first"
-          : "is outdated, because the config group has a leader";
-        const reason = part === null ? "is malformed" : conflict;
-        throw new ServiceError(
-          Status.invalid,
-          "DT_SERVER_ARGUMENT",
-          `the recovery plan for node ${raft.nodeId} ${reason}`,
-        );
-      }
-      isStaging = true;
-      const caller = parts.isAudited ? callerOf(peer, () => false) : null;
-      // A write that fails may still have staged the part, which must not wait for a later start.
-      await stageRecovery(parts.directory, { ...part, caller }).finally(() =>
-        setImmediate(parts.restart),
+    if (request !== undefined) {
+      await carryOut(request, peer).catch((error: unknown) =>
+        Promise.reject(error instanceof RaftError ? asServiceError(error) : error),
       );
+    } else if (body.length > 0) {
+      throw rejection(parts, "is malformed");
     }
-    const survivor: Survivor = { nodeId: raft.nodeId, runId, problem, ...describeGroups(parts) };
-    return Buffer.from(JSON.stringify(survivor));
+    // A node may force thousands of groups, so only a query describes them.
+    return Buffer.from(JSON.stringify({ ...self, ...(!request && describeGroups(parts)) }));
   });
   raft.rpc.commands.on(RECOVER_COMMAND, handler, "dt.Cluster/Recover");
 }
 
-/** Queries a node. With `part`, the node then restarts and applies it. */
+async function abandon(
+  parts: SurvivorParts,
+  wanted: Abandonment,
+  mustBeSilent: boolean,
+  peer: PeerInfo,
+): Promise<void> {
+  const { configGroup, client, audit } = parts;
+  const { gone, groups } = wanted;
+  const { lost = [], kept = [] } = Object.groupBy(configGroup.configuration.members, ({ nodeId }) =>
+    gone.includes(nodeId) ? "lost" : "kept",
+  );
+  const responses = await askNodes(client.raft, mustBeSilent ? lost : [], RESPONSE_MS);
+  const running = responses.find(({ nodeId, report }) => report?.nodeId === nodeId);
+  if (running !== undefined) {
+    throw rejection(
+      parts,
+      `is outdated, because node ${running.nodeId} responds to the leader; nothing was changed`,
+    );
+  }
+  const emptied = groups.flatMap(({ groupId, isEmptied }) => (isEmptied ? groupId : []));
+  const record = audit?.follow(peer, {
+    action: "recover",
+    target: "",
+    detail: describeRecovery(kept, gone, emptied),
+  });
+  const storing = storeAbandonment(parts, wanted).then(
+    (isStored) =>
+      isStored || Promise.reject(rejection(parts, "must wait for an earlier one; try again")),
+  );
+  record?.(storing);
+  await storing;
+}
+
+async function force(
+  parts: SurvivorParts,
+  { force: groupId, incarnation, voters }: Extract<Request, { force: number }>,
+): Promise<void> {
+  const group = parts.reconciler.running(groupId);
+  const isDue =
+    group?.incarnation === incarnation &&
+    group.leader() === null &&
+    mustForce(
+      group.configuration,
+      voters.map(({ nodeId }) => nodeId),
+    );
+  if (!isDue || !(await parts.reconciler.force(groupId, voters))) {
+    throw rejection(
+      parts,
+      `is outdated, because group ${groupId} has changed; run dt cluster recover again`,
+    );
+  }
+}
+
+function rejection({ raft }: SurvivorParts, reason: string): ServiceError {
+  const message = `the recovery plan for node ${raft.nodeId} ${reason}`;
+  return new ServiceError(Status.invalid, "DT_SERVER_ARGUMENT", message);
+}
+
+/** Passes an abandonment to the leader of the config group. Resolves with false if there is none. */
+export async function submitAbandonment(
+  { configGroup, client }: AbandonmentParts,
+  wanted: Abandonment,
+): Promise<boolean> {
+  const leader = configGroup.leader();
+  if (leader !== null) {
+    await askSurvivor(client.raft, leader, SUBMIT_MS, { abandon: wanted, mustBeSilent: false });
+  }
+  return leader !== null;
+}
+
+/** Queries a node. With `part`, the node carries that out, and the response lacks the groups. */
 export async function askSurvivor(
   raft: RaftClient,
   node: Pick<Member, "host" | "port">,
   timeoutMs: number,
-  part?: RecoveryPart,
+  part?: Request,
 ): Promise<Survivor> {
   const channel = (await connectWithin(raft, node, timeoutMs)) as RpcClient;
   return channel.call(
@@ -119,32 +231,12 @@ function describeGroups({
       .groups()
       .filter(({ stopped }) => stopped === null)
       .map((group) => {
-        const {
-          nodeId,
-          groupId,
-          incarnation,
-          configuration,
-          lastTerm: term,
-          logLevel: level,
-        } = group;
-        const {
-          lastIndex: index,
-          lastTimestampMs: timestampMs,
-          heardCommitIndex,
-          leaderId,
-        } = group.status();
-        return {
-          nodeId,
-          groupId,
-          incarnation,
-          term,
-          index,
-          timestampMs,
-          heardCommitIndex,
-          leaderId,
-          level,
-          configuration,
-        };
+        const { nodeId, groupId, incarnation, configuration, lastTerm, logLevel: level } = group;
+        const { lastIndex, lastTimestampMs, heardCommitIndex, leaderId, witnessFault } =
+          group.status();
+        const end = { term: lastTerm, index: lastIndex, timestampMs: lastTimestampMs };
+        const state = { heardCommitIndex, leaderId, witnessFault, level, configuration };
+        return { nodeId, groupId, incarnation, ...end, ...state };
       }),
     hosted: reconciler
       .reports()

@@ -81,7 +81,7 @@ export const PROCEDURES = {
     }
     await raiseLevel(cluster);
     // Neighbors often fail together.
-    const count = random.int(1, Math.min(machines.length - 1, 1 + (machines.length >> 1)));
+    const count = random.int(1, machines.length - 1);
     const lost = random.chance(0.3) ? machines.slice(0, count) : sample(random, machines, count);
     const disaster = await loseMachines(cluster, lost, random.pick([0, 1000, 5000]));
     return () => recover(cluster, disaster, random);

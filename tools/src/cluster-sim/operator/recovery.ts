@@ -7,12 +7,17 @@ import type { CommandResult } from "../cluster/command.ts";
 import { inject } from "../cluster/faults.ts";
 import { groupsOn, hasQuorum, replicasOn, type Group } from "../cluster/groups.ts";
 import { DATA_DIR, type Machine } from "../cluster/machine.ts";
+import { sample } from "../cluster/nemesis.ts";
 import { Disk } from "../runtime/disk.ts";
 import { Violation } from "../runtime/world.ts";
 import { addNode, balance, replaceNode } from "./nodes.ts";
 
 const SAMPLE_MS = 200;
 const REFRESH_MS = 6000;
+
+/** With `early`, the lost machines return before the recovery has ended. */
+const WAYS = ["online", "online early", "offline", "offline early"] as const;
+type Way = (typeof WAYS)[number];
 
 export interface Disaster {
   readonly lost: readonly Machine[];
@@ -21,7 +26,7 @@ export interface Disaster {
   /** Permits the loss of a group's entries after `index`. */
   accept(groupId: number, index: number): void;
   /** Gives the lost machines their power back. */
-  repower(): void;
+  repower(machines?: readonly Machine[]): void;
 }
 
 /** Isolates machines for `isolatedMs`, so that only they have the last writes, and then cuts their power. */
@@ -52,7 +57,7 @@ export async function loseMachines(
     samples.push({ timeMs: world.nowMs, replicas: replicasOn(machines) });
   }
   world.tell(`lost for good: ${lost.map(({ name }) => name).join()}`);
-  const returns = lost.map((machine) => machine.takeDown("power"));
+  const returns = new Map(lost.map((machine) => [machine, machine.takeDown("power")]));
   cluster.retire(lost);
   heal();
   return {
@@ -67,37 +72,51 @@ export async function loseMachines(
         index === 0 ? 0 : (kept?.timeMs ?? startMs),
       );
     },
-    repower: () => returns.forEach((each) => each()),
+    repower(some = lost) {
+      for (const machine of some) {
+        returns.get(machine)?.();
+        returns.delete(machine);
+      }
+    },
   };
 }
 
-/** Chooses the procedure as the manual's table does, and restores the number of nodes. */
+/** Follows the manual, and restores the number of nodes. */
 export async function recover(
   cluster: Cluster,
   disaster: Disaster,
   random: SimRandom,
+  way: Way = random.pick(WAYS),
 ): Promise<void> {
   const { world, machines, layout } = cluster;
   const { lost, groups } = disaster;
   const broken = groups.filter((group) => !hasQuorum(group, groups[0], machines));
+  const isEarly =
+    broken.length > 0 && (way === "offline early" || (way === "online early" && layout.hasPods));
+  const keepsDisks = isEarly ? way === "offline early" : broken.length > 0 && random.chance(0.6);
+  lost.forEach((machine) =>
+    Object.assign(machine, keepsDisks ? { mayExitUntilMs: Infinity } : { disk: new Disk(world) }),
+  );
   await world.sleep(8000);
   if (broken.length === 0) {
     await takeOver(cluster, disaster);
-  } else if (broken.includes(groups[0]) && random.chance(0.75)) {
+  } else if (way.startsWith("online")) {
+    if (isEarly) {
+      world.tell("the lost pods return with empty disks");
+      disaster.repower();
+      await world.sleep(random.int(0, 30_000));
+    }
     await recoverOnline(cluster, disaster);
   } else {
     await recoverOffline(cluster, disaster);
+    await startInAnyOrder(cluster, disaster, isEarly ? lost : [], random);
   }
   cluster.losses.end(world.nowMs);
-  if (broken.length > 0) {
+  if (broken.length > 0 && !(isEarly && layout.hasPods)) {
     await settle(cluster);
     // Clients meet the new history meanwhile.
     await world.sleep(10_000);
   }
-  const keepsDisks = broken.length > 0 && random.chance(0.6);
-  lost.forEach((machine) =>
-    Object.assign(machine, keepsDisks ? { mayExitUntilMs: Infinity } : { disk: new Disk(world) }),
-  );
   if (layout.hasPods || keepsDisks) {
     world.tell(`the lost machines return with ${keepsDisks ? "their" : "empty"} disks`);
     disaster.repower();
@@ -143,7 +162,9 @@ async function takeOver(cluster: Cluster, disaster: Disaster): Promise<void> {
 /** The groups that a printed plan changes, with the last entry that each keeps. */
 function rowsOf(plan: string): { groupId: number; index: number; term: number }[] {
   return Array.from(
-    plan.matchAll(/^(\d+) .*?(?:after entry (\d+)(?: of term (\d+))?|STARTS EMPTY)/gmu),
+    plan.matchAll(
+      /^(\d+) (?!.*unchanged).*?(?:after entry (\d+)(?: of term (\d+))?|STARTS EMPTY)/gmu,
+    ),
     ([, id, index = 0, term = 0]) => ({
       groupId: Number(id),
       index: Number(index),
@@ -175,7 +196,7 @@ async function recoverOnline(cluster: Cluster, disaster: Disaster): Promise<void
 }
 
 async function recoverOffline(cluster: Cluster, disaster: Disaster): Promise<void> {
-  const { world, machines, initialMembers, layout } = cluster;
+  const { machines, initialMembers, layout } = cluster;
   await Promise.all(machines.map((machine) => machine.stop()));
   await cluster.untilHealed();
   const base = [
@@ -218,12 +239,31 @@ async function recoverOffline(cluster: Cluster, disaster: Disaster): Promise<voi
       await cluster.complete(`${line} --confirm "${sentenceIn(stdout)}"`, undefined, machine);
     }
   }
-  cluster.losses.end(world.nowMs);
-  for (const machine of order) {
-    // A replica of the config group that has applied a discarded write exits once.
-    machine.mayExitUntilMs = world.nowMs + 60_000;
-    cluster.start(machine);
-    await world.sleep(1000);
+}
+
+async function startInAnyOrder(
+  cluster: Cluster,
+  disaster: Disaster,
+  lost: readonly Machine[],
+  random: SimRandom,
+): Promise<void> {
+  const { world, machines } = cluster;
+  // Otherwise the lost machines may continue the old history until they meet the new one.
+  if (lost.length === 0) {
+    cluster.losses.end(world.nowMs);
   }
+  // A replica of the config group that has applied a discarded write exits once.
+  machines.forEach((machine) => (machine.mayExitUntilMs = Infinity));
+  for (const machine of sample(random, [...machines, ...lost], machines.length + lost.length)) {
+    world.tell(`starting ${machine.name}`);
+    if (lost.includes(machine)) {
+      disaster.repower([machine]);
+    } else {
+      cluster.start(machine);
+    }
+    await world.sleep(random.pick([0, 1000, 15_000]));
+  }
+  machines.forEach((machine) => (machine.mayExitUntilMs = world.nowMs + 60_000));
+  await world.sleep(10_000);
   await cluster.complete("cluster renew-witnesses");
 }

@@ -30,13 +30,14 @@ function prepare(s: CoreState, request: Prepare): number | AdminRejection {
     return rejection;
   }
   const { active } = s.configs;
-  const { next, old } = request;
+  const { next, old, historyStartMs: startMs = 0 } = request;
+  const isNewHistory = startMs > (active.history?.startMs ?? 0);
   if (isJoint(active)) {
     return isSame(active, old) && isSameNext(active, next)
       ? active.index
       : { reason: "pending", index: active.index };
   }
-  if (isSame(active, next) && !hasMoved(active, request)) {
+  if (isSame(active, next) && !hasMoved(active, request) && !isNewHistory) {
     return active.index;
   }
   if (active.index > s.commitIndex) {
@@ -81,6 +82,7 @@ function prepare(s: CoreState, request: Prepare): number | AdminRejection {
     leavesByItself: request.leavesByItself,
     isAbort: false,
     witnesses,
+    history: isNewHistory ? { term: s.term, startMs } : active.history,
   });
 }
 

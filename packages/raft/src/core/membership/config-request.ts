@@ -42,6 +42,8 @@ export type ConfigRequest =
       readonly witnesses?: readonly NodeId[];
       /** Dry run: checks that enough voters are reachable, but appends nothing. */
       readonly isTrial?: boolean;
+      /** See `ChangeOptions`. @internal */
+      readonly historyStartMs?: number | undefined;
     }
   | { readonly action: "commit"; readonly prepareIndex: number }
   | { readonly action: "abort"; readonly prepareIndex: number };

@@ -24,6 +24,12 @@ export interface ChangeOptions {
   readonly mayReturn?: boolean;
   /** Applies the target to these nodes only, so that it cannot undo a concurrent change of others. Empty means all. @internal */
   readonly only?: readonly NodeId[];
+  /**
+   * Records a new history from this time, so that the removed nodes are abandoned. It discards no entry. The caller must
+   * repeat the change until it succeeds, because a client that has met the history rejects the nodes that lack it.
+   * @internal
+   */
+  readonly historyStartMs?: number;
   /** Stops waiting for nodes to catch up, as `timeoutMs` does. A step already in progress continues. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -129,7 +135,13 @@ export class GroupAdmin {
     const { core, nowMs, stateless } = this.#deps;
     const transfer = (to: NodeId): Promise<NodeId> => this.transfer(to);
     const parts = { core, adminRequests: this.#adminRequests, nowMs, transfer, stateless };
-    const rules = { deadlineMs: beganMs + timeoutMs, isForced: force, mayReturn, signal };
+    const rules = {
+      ...options,
+      deadlineMs: beganMs + timeoutMs,
+      isForced: force,
+      mayReturn,
+      signal,
+    };
     await new MemberChange(
       parts,
       () => limitTarget(target, options.only, core.configuration),

@@ -32,6 +32,7 @@ export interface MemberChangeRules {
   readonly deadlineMs: number;
   readonly isForced: boolean;
   readonly mayReturn: boolean;
+  readonly historyStartMs?: number;
   /** Stops waiting for nodes when aborted. */
   readonly signal: AbortSignal | undefined;
 }
@@ -218,6 +219,7 @@ export class MemberChange {
       leavesByItself: true,
       isForced: false,
       mayReturn: this.#rules.mayReturn,
+      historyStartMs: this.#rules.historyStartMs,
       witnesses: this.#witnesses(),
     };
   }

@@ -1,0 +1,196 @@
+import assert from "node:assert/strict";
+import { GroupAdmin } from "@dt/cluster";
+import { KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
+import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
+import { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
+import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
+import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import { PLAIN_LAYOUT, type Layout } from "../../../src/cluster-sim/cluster/layout.ts";
+import { CONFIG_FILE, DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
+import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
+import { install } from "../../../src/cluster-sim/operator/nodes.ts";
+import { loseMachines, recover } from "../../../src/cluster-sim/operator/recovery.ts";
+import type { World } from "../../../src/cluster-sim/runtime/world.ts";
+import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
+import { hostService } from "../../../src/cluster-sim/workloads/service.ts";
+import { underLoad } from "../../../src/cluster-sim/workloads/workloads.ts";
+
+const [MINORITY, MAJORITY, PAIR, LOST] = [7, 8, 9, 10];
+const PLACES = new Map([
+  [MINORITY, [1, 4, 5]],
+  [MAJORITY, [1, 2, 4]],
+  [PAIR, [2, 5]],
+  [LOST, [4]],
+]);
+const SENTENCE = `node 4, node 5 will never start again; group ${LOST} will start empty`;
+
+const clientOf = ({ endpoints }: Cluster) => new RaftClient({ endpoints, timeoutMs: 30_000 });
+const put = (cluster: Cluster, groupId: number, value: string) =>
+  cluster.program(() =>
+    new KvClient(clientOf(cluster), { groupId, session: true }).put("key", value),
+  );
+const groupOf = ({ machines }: Cluster, id: number) =>
+  groupsOn(machines).find(({ groupId }) => groupId === id)!;
+
+async function values(cluster: Cluster) {
+  const nodes = await cluster.program(() =>
+    Promise.all(
+      [1, ...PLACES.keys()].map((groupId) =>
+        new KvClient(clientOf(cluster), { groupId }).get("key"),
+      ),
+    ),
+  );
+  return nodes.map((node) => (node?.kind === "value" ? String(node.value) : "none")).join();
+}
+
+async function place(cluster: Cluster, places: Iterable<[number, number[]]>) {
+  for (const [id, members] of places) {
+    await cluster.program(() => new GroupAdmin(clientOf(cluster)).change(id, { members }));
+  }
+  await settle(cluster);
+}
+
+/** Five nodes with an aged tree in each of `PLACES`. */
+async function start(world: World) {
+  const cluster = await startCluster(world, { nodes: 5, settings: SOON_COMPACTED });
+  await put(cluster, 1, "old");
+  for (const id of PLACES.keys()) {
+    await cluster.complete(`cluster add-group --id ${id}`);
+    await put(cluster, id, "old");
+  }
+  await age(cluster);
+  await cluster.complete(`cluster set-replicas 2 --group ${PAIR} --yes`);
+  await place(cluster, PLACES);
+  return cluster;
+}
+
+async function recoverStopped(cluster: Cluster, sentence: string) {
+  const { machines, initialMembers } = cluster;
+  await Promise.all(machines.map((machine) => machine.stop()));
+  const line = [
+    `log recover ${DATA_DIR}`,
+    ...machines.map(({ member }) => `--keep ${member}`),
+    ...initialMembers.map(({ member }) => `--start ${member}`),
+  ].join(" ");
+  await cluster.complete(`${line} --confirm "${sentence}"`, undefined, machines[0]);
+  return line;
+}
+
+/** Every kind of group loses its majority under load. */
+async function drill(
+  world: World,
+  layout: Partial<Layout>,
+  kept: number,
+  way: Parameters<typeof recover>[3],
+) {
+  const cluster = new Cluster(world, {
+    ...PLAIN_LAYOUT,
+    nodes: 5,
+    settings: SOON_COMPACTED,
+    ...layout,
+  });
+  hostService(cluster);
+  await install(cluster, world.random("install"));
+  await settle(cluster);
+  await underLoad(cluster, ["keys", "messages", "service"], async () => {
+    await cluster.complete("cluster add-group --kind flat");
+    await cluster.complete("cluster add-group --kind tree");
+    await age(cluster);
+    const groups = groupsOn(cluster.machines).filter(({ voters }) => voters.length === 3);
+    await place(
+      cluster,
+      groups.map(({ groupId }, at) => [groupId, [1 + (at % kept), 4, 5]]),
+    );
+    const disaster = await loseMachines(cluster, cluster.machines.slice(kept), 1000);
+    await recover(cluster, disaster, world.random("recovery"), way);
+  });
+}
+
+export const SCENARIOS: Scenarios = {
+  async "a recovery forces only the groups without a majority, and the others keep their leaders"(
+    world,
+  ) {
+    const cluster = await start(world);
+    const heal = inject(cluster, "kill", [cluster.machines[1]!]);
+    await put(cluster, PAIR, "degraded");
+    const lost = cluster.machines.slice(3);
+    const returns = lost.map((machine) => machine.takeDown("power"));
+    cluster.retire(lost);
+    heal();
+    await world.sleep(20_000);
+    const terms = () => [1, MAJORITY].map((id) => groupOf(cluster, id).leader?.term);
+    const before = terms();
+    const { stderr } = await cluster.dt("cluster recover");
+    assert.match(
+      stderr,
+      /^1 .*unchanged.*\n7 .*on node 1 .*\n8 .*unchanged.*\n9 .*on node 2 .*\n10 .*EMPTY/mu,
+    );
+    assert.equal((await cluster.dt(`cluster recover --confirm "${SENTENCE}"`)).code, 0);
+    await settle(cluster);
+    assert.deepEqual(terms(), before);
+    assert.equal(await values(cluster), "old,old,old,old,none");
+    assert.match(
+      (await cluster.complete("audit --action recover")).stdout,
+      /abandoned nodes 4,5; emptied groups 10/u,
+    );
+    assert.match((await cluster.dt("cluster recover")).stderr, /a majority is reachable/u);
+
+    lost.forEach((machine) => (machine.mayExitUntilMs = Infinity));
+    returns.forEach((each) => each());
+    await world.sleep(10_000);
+    assert.ok(
+      lost.every(({ disk }) => disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/stopped-by-recovery`)),
+    );
+  },
+
+  async "survivors that start long before the recovered node keep their writes"(world) {
+    const cluster = await start(world);
+    await loseMachines(cluster, cluster.machines.slice(3), 0);
+    // The config group needs only two of the survivors.
+    const members = cluster.initialMembers.map(
+      ({ member, nodeId }) => `--${nodeId > 3 ? "observer" : "voter"} ${member}`,
+    );
+    await cluster.complete(`cluster change ${members.join(" ")}`);
+    const line = await recoverStopped(cluster, SENTENCE);
+    const [first, ...others] = cluster.machines;
+    await cluster.complete(
+      `${line} --group ${PAIR} --confirm "node 5 will never start again"`,
+      undefined,
+      others[0],
+    );
+    others.forEach((machine) => cluster.start(machine));
+    await world.sleep(40_000);
+    await put(cluster, 1, "new");
+    cluster.start(first!);
+    await settle(cluster);
+    assert.equal(await values(cluster), "new,old,old,old,none");
+    assert.ok(!first!.disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/abandonment.json`));
+  },
+
+  async "nodes that are not administrators finish a recovery, and its observers become voters"(
+    world,
+  ) {
+    const cluster = await startCluster(world, { nodes: 5, observers: 2, isSecured: true });
+    await loseMachines(cluster, [cluster.machines[2]!], 0);
+    await recoverStopped(cluster, "node 3 will never start again");
+    for (const machine of cluster.machines) {
+      const config = JSON.parse(String(machine.files[CONFIG_FILE]));
+      config.auth.admins = ["scram:admin"];
+      machine.files = { ...machine.files, [CONFIG_FILE]: JSON.stringify(config) };
+      machine.start();
+      await world.sleep(15_000);
+    }
+    await settle(cluster);
+    assert.deepEqual(
+      groupOf(cluster, 1).voters.toSorted((a, b) => a - b),
+      [1, 2, 4, 5],
+    );
+  },
+
+  "every kind of group recovers after two of five pods have returned with empty volumes": (world) =>
+    drill(world, { hasPods: true }, 3, "online early"),
+
+  "every kind of group recovers on two stopped nodes, and all five start in any order": (world) =>
+    drill(world, {}, 2, "offline early"),
+};
