@@ -17,6 +17,7 @@ import {
   type RaftError,
   type ServedGroup,
 } from "@dt/raft";
+import { DiscardedEntryError } from "@dt/raft/internal";
 import { DataDirectory, resolveFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
 import { AclAge } from "../acl/acl-age.ts";
@@ -53,10 +54,14 @@ import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { BUILT_IN_KINDS, CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { finishResizes } from "../placement/finish-resizes.ts";
-import { finishAbandonments } from "../recovery/abandonment.ts";
+import { finishAbandonments, onOwnAbandonment } from "../recovery/abandonment.ts";
 import { applyStaged } from "../recovery/staged-recovery.ts";
-import { passOnAbandonment, readAbandonment } from "../recovery/stored-abandonment.ts";
-import { addSurvivorService, submitAbandonment } from "../recovery/survivor-service.ts";
+import {
+  passOnAbandonment,
+  pendingAddresses,
+  readAbandonment,
+} from "../recovery/stored-abandonment.ts";
+import { addSurvivorService } from "../recovery/survivor-service.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { addWitnessService } from "../witness/witness-service.ts";
 import { Announcer } from "../zones/announcer.ts";
@@ -220,6 +225,8 @@ class NodeHost {
   #audit: AuditTrail | null = null;
   #closing: Promise<void> | null = null;
   #isAbandoned = false;
+  /** The config group has applied entries that a recovery has discarded, so it must start empty. */
+  #isOutdated = false;
 
   constructor(settings: Settings, directory: DataDirectory, deps: NodeDeps) {
     const { identity, security, logger, rpc, kinds } = settings;
@@ -300,6 +307,7 @@ class NodeHost {
       },
     );
     const abandonment = await readAbandonment(directory);
+    raft.transport.links.pinned = () => pendingAddresses(raft, abandonment);
     const stateMachine = new KvStateMachine();
     let snapshots = directory.snapshots(CONFIG_GROUP_ID);
     const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
@@ -321,7 +329,10 @@ class NodeHost {
       // A new cluster does not wait for initial members that have not started yet.
       assumedLevel: KNOWN_LEVEL,
       rebuildPeers: (error) => (canRebuild(error, storage) ? peers : null),
-      onFailed,
+      onFailed: (error) => {
+        this.#isOutdated = error.cause instanceof DiscardedEntryError;
+        onFailed(error);
+      },
       onLeading: (term) => leaderTasks.onLeading(term),
       onApplied: () => onApplied(),
       onMemberChange: ({ connection }, next) =>
@@ -335,6 +346,7 @@ class NodeHost {
       snapshots = directory.snapshots(CONFIG_GROUP_ID);
       return raft.addGroup({ ...served, log, snapshots });
     });
+    this.#addresses.given = pendingAddresses(raft, abandonment);
     await this.#addresses.check();
     await this.#members.start(raft, group);
     const commands = raft.commands(CONFIG_GROUP_ID);
@@ -433,33 +445,26 @@ class NodeHost {
       logger,
     });
     auditNodeCommands(node.audited, commands, nodeId);
-    const config = { configGroup: group, stateMachine, client };
     const recovery = {
+      ...node,
+      configGroup: group,
+      stateMachine,
+      reconciler,
+      source,
+      security,
+      logger,
       problem: recoveryProblem,
       restart: this.#settings.restart,
       audit: this.#audit,
     };
-    addSurvivorService({
-      ...config,
-      ...recovery,
-      raft,
-      reconciler,
-      source,
-      security,
-      directory,
-      logger,
-    });
+    addSurvivorService(recovery);
+    onOwnAbandonment(recovery, (error) => this.#onAbandoned(error));
     leaderTasks.add(
-      (term) => finishAbandonments(term, config),
+      (term) => finishAbandonments(term, recovery),
       (err) => logger.warn({ err }, "cannot finish a recovery; retrying"),
     );
     if (abandonment !== null) {
-      void passOnAbandonment(
-        directory,
-        () => submitAbandonment(config, abandonment),
-        () => group.stopped !== null,
-        logger,
-      );
+      void passOnAbandonment(recovery, abandonment, this.#addresses);
     }
     addWitnessService(commands, group, stateMachine);
     leaderTasks.add((term) => finishResizes(term, group, source, client, groupsLogger));
@@ -534,6 +539,9 @@ class NodeHost {
     await raft.handOver();
     try {
       await raft.close();
+      if (this.#isOutdated) {
+        await this.#hosted?.setAside(CONFIG_GROUP_ID);
+      }
     } finally {
       await this.#reconciler?.settled();
       await this.#hosted?.close();

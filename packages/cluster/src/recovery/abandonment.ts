@@ -1,8 +1,8 @@
 // A config group that keeps its majority is never forced. Its part of a recovery is stored in the cluster metadata, and whichever
 // node leads carries it out.
-import type { KvResult, KvStateMachine } from "@dt/kv";
+import { onChange, type KvResult, type KvStateMachine } from "@dt/kv";
 import { valueAt } from "@dt/kv/internal";
-import type { Configuration, Member, RaftGroup } from "@dt/raft";
+import { RaftError, type Configuration, type Member, type RaftGroup } from "@dt/raft";
 import * as z from "zod";
 import { askNodes, reportedGroups } from "../admin/node-reports.ts";
 import { changedEntry } from "../metadata/group-admin.ts";
@@ -10,15 +10,18 @@ import { encodeGroupEntry, groupKey, type GroupEntry } from "../metadata/group-e
 import { swapLocally } from "../metadata/swap-locally.ts";
 import type { LeaderTerm } from "../node/leader-tasks.ts";
 import type { NodeClient } from "../node/node-client.ts";
+import { MEMBERS } from "../node/stored-members.ts";
 import { groupEntriesIn, recoveredEntry, restartedEntry } from "./recovered-groups.ts";
 
+const PARENT = "abandonment";
 /** The key of the cluster metadata that has the unfinished abandonment. Its value is empty afterwards. */
-export const ABANDONMENT_KEY = "abandonment";
+export const ABANDONMENT_KEY = `${PARENT}/pending`;
+/** The file in which the recovery of a stopped node leaves it. */
+export const ABANDONMENT_FILE = "abandonment.json";
 const CHECK_MS = 1000;
 const RESPONSE_MS = 2000;
 
 export const ID = z.int().min(1).max(0xffff_ffff);
-export const MEMBERS = z.array(z.object({ nodeId: ID, host: z.string(), port: z.int() }));
 export const ABANDONMENT = z.object({
   /** The start of the new history. A later recovery or restore cancels the abandonment. */
   startMs: z.int().min(1).max(1e14),
@@ -59,6 +62,21 @@ export async function storeAbandonment(
     (wanted?.startMs ?? 0) <= startOf(configGroup) &&
     swapLocally(configGroup, ABANDONMENT_KEY, revision, JSON.stringify(next))
   );
+}
+
+/** A lost node that returns before its removal gets the new history, so no handshake tells it that it is abandoned. */
+export function onOwnAbandonment(parts: AbandonmentParts, stop: (error: RaftError) => void): void {
+  const { configGroup, stateMachine } = parts;
+  const { nodeId } = configGroup;
+  const check = (): void => {
+    const { gone = [], startMs = 0 } = storedIn(parts).wanted ?? {};
+    if (gone.includes(nodeId) && startOf(configGroup) <= startMs) {
+      const peerId = configGroup.leader()?.nodeId ?? nodeId;
+      stop(new RaftError({ code: "DT_RAFT_ABANDONED", nodeId, peerId, startMs }));
+    }
+  };
+  onChange(stateMachine.directory, PARENT, check);
+  check();
 }
 
 /** A task of the config group's leader. Every step can be repeated. */

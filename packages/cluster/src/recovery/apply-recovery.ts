@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { forceMembers, type RaftLog } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
 import {
@@ -5,18 +6,19 @@ import {
   requireIdentity,
   restoreStatus,
   startHistory,
+  writeText,
 } from "@dt/raft-log-file/internal";
 import { argumentError } from "../errors.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { addAbandoned, clearOwnAbandonment } from "../node/abandoned-nodes.ts";
 import { forgetWitnesses } from "../witness/witness-entry.ts";
+import { ABANDONMENT_FILE, type Abandonment } from "./abandonment.ts";
 import { DroppedFiles } from "./dropped-files.ts";
 import type { GroupPlan } from "./group-plan.ts";
 import { OfflineReplica, type ReplicaFindings } from "./offline-replica.ts";
 import { putGroupEntry, recoveredEntry } from "./recovered-groups.ts";
 import { forcedPlan, type RecoveryPlan } from "./recovery-plan.ts";
-import { writeAbandonment } from "./stored-abandonment.ts";
 
 /**
  * Applies a plan of `planRecovery`. **Writes that only the nodes in `plan.gone` had are lost.** Each recovered group starts a
@@ -56,7 +58,8 @@ export async function applyRecovery(
               isEmptied: action.kind === "restart",
             },
       );
-      await writeAbandonment(data, { ...plan.consensus, gone: [...plan.gone], groups });
+      const wanted: Abandonment = { ...plan.consensus, gone: [...plan.gone], groups };
+      await writeText(nodeFileSystem, join(dataDir, ABANDONMENT_FILE), JSON.stringify(wanted));
     }
     if (plan.groups[0]?.groupId === CONFIG_GROUP_ID) {
       await clearOwnAbandonment(dataDir);

@@ -136,8 +136,15 @@ function choose(
     if (from === undefined) {
       return { ...group, action: stopped.has(groupId) || added !== undefined ? "skip" : "empty" };
     }
+    // A replica that has missed its removal may name voters that have deleted theirs.
+    const hosts = [...all, ...(stopped.get(groupId) ?? [])].map(({ nodeId }) => nodeId);
     // Forcing the config group deletes the witness records.
-    if (!mustForce(from.configuration, isConfigForced ? ids : withWitness(from, ids))) {
+    if (
+      !mustForce(
+        from.configuration,
+        isConfigForced || isConfig(from) ? ids : withWitness(from, hosts),
+      )
+    ) {
       return { ...group, action: "keep" };
     }
     const holders = [from.nodeId, ...replicasOf(from.configuration)];
@@ -146,7 +153,7 @@ function choose(
       action: "force",
       from,
       missing: Math.max(0, ...all.map(({ heardCommitIndex }) => heardCommitIndex - from.index)),
-      voters: keep.filter(({ nodeId }) => holders.includes(nodeId)),
+      voters: keep.filter(({ nodeId }) => holders.includes(nodeId) && hosts.includes(nodeId)),
       uncompared: stopped.get(groupId)?.map(({ nodeId }) => nodeId) ?? [],
     };
   });

@@ -2,18 +2,17 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "@dt/codec/internal";
-import type { Logger } from "@dt/raft";
+import type { Member, RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
-import { readText, writeText } from "@dt/raft-log-file/internal";
+import { readText } from "@dt/raft-log-file/internal";
 import { argumentError } from "../errors.ts";
-import { ABANDONMENT, type Abandonment } from "./abandonment.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import type { AddressChange } from "../node/address-change.ts";
+import { ABANDONMENT, ABANDONMENT_FILE as NAME, type Abandonment } from "./abandonment.ts";
+import { askSurvivor, type SurvivorParts } from "./survivor-service.ts";
 
-const NAME = "abandonment.json";
+const RESPONSE_MS = 10_000;
 const RETRY_MS = 250;
-
-export function writeAbandonment(data: DataDirectory, wanted: Abandonment): Promise<void> {
-  return writeText(data.fileSystem, join(data.path, NAME), JSON.stringify(wanted));
-}
 
 /** Null if there is none. Rejects with DT_SERVER_ARGUMENT or the system error. */
 export async function readAbandonment(data: DataDirectory): Promise<Abandonment | null> {
@@ -26,17 +25,24 @@ export async function readAbandonment(data: DataDirectory): Promise<Abandonment 
   }
 }
 
-/** Calls `submit` until it resolves with true, and then deletes the file. Never rejects. */
+/** The addresses of the survivors, until the config group has the new history. A recovered copy must not dial its originals. */
+export function pendingAddresses(raft: RaftServer, wanted: Abandonment | null): readonly Member[] {
+  const startMs = raft.group(CONFIG_GROUP_ID)?.configuration.history?.startMs ?? 0;
+  return wanted !== null && startMs < wanted.startMs ? wanted.voters : [];
+}
+
+/** Waits until the given addresses are stored and a leader accepts the abandonment, and then deletes the file. Never rejects. */
 export async function passOnAbandonment(
-  data: DataDirectory,
-  submit: () => Promise<boolean>,
-  isStopped: () => boolean,
-  logger: Logger,
+  { configGroup, client, directory, logger }: SurvivorParts,
+  abandon: Abandonment,
+  addresses: AddressChange,
 ): Promise<void> {
-  for (let logged = ""; !isStopped(); await sleep(RETRY_MS, null, { ref: false })) {
+  for (let logged = ""; configGroup.stopped === null; await sleep(RETRY_MS, null, { ref: false })) {
+    const leader = configGroup.leader();
     try {
-      if ((await submit()) && !isStopped()) {
-        return await data.fileSystem.remove(join(data.path, NAME));
+      if (leader !== null && addresses.given.length === 0) {
+        await askSurvivor(client.raft, leader, RESPONSE_MS, { abandon, mustBeSilent: false });
+        return await directory.fileSystem.remove(join(directory.path, NAME));
       }
     } catch (err) {
       if (logged !== messageOf(err)) {

@@ -11,10 +11,10 @@ import { ServerError } from "../errors.ts";
 import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
 import type { MetadataSource } from "../metadata/local-metadata.ts";
 import type { ClusterSecurity } from "../node/node-options.ts";
+import { MEMBERS } from "../node/stored-members.ts";
 import {
   ABANDONMENT,
   ID,
-  MEMBERS,
   storeAbandonment,
   type Abandonment,
   type AbandonmentParts,
@@ -67,9 +67,8 @@ const REQUEST = z.union([
 type Request = z.output<typeof REQUEST>;
 
 const RESPONSE_MS = 2000;
-const SUBMIT_MS = 10_000;
 
-interface SurvivorParts extends AbandonmentParts {
+export interface SurvivorParts extends AbandonmentParts {
   readonly raft: RaftServer;
   readonly reconciler: GroupReconciler;
   readonly source: MetadataSource;
@@ -189,18 +188,6 @@ async function force(
 function rejection({ raft }: SurvivorParts, reason: string): ServiceError {
   const message = `the recovery plan for node ${raft.nodeId} ${reason}`;
   return new ServiceError(Status.invalid, "DT_SERVER_ARGUMENT", message);
-}
-
-/** Passes an abandonment to the leader of the config group. Resolves with false if there is none. */
-export async function submitAbandonment(
-  { configGroup, client }: AbandonmentParts,
-  wanted: Abandonment,
-): Promise<boolean> {
-  const leader = configGroup.leader();
-  if (leader !== null) {
-    await askSurvivor(client.raft, leader, SUBMIT_MS, { abandon: wanted, mustBeSilent: false });
-  }
-  return leader !== null;
 }
 
 /** Queries a node. With `part`, the node carries that out, and the response lacks the groups. */

@@ -7,7 +7,7 @@ import { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { PLAIN_LAYOUT, type Layout } from "../../../src/cluster-sim/cluster/layout.ts";
-import { CONFIG_FILE, DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
+import { CONFIG_FILE, DATA_DIR, type Machine } from "../../../src/cluster-sim/cluster/machine.ts";
 import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
 import { install } from "../../../src/cluster-sim/operator/nodes.ts";
 import { loseMachines, recover } from "../../../src/cluster-sim/operator/recovery.ts";
@@ -32,6 +32,9 @@ const put = (cluster: Cluster, groupId: number, value: string) =>
   );
 const groupOf = ({ machines }: Cluster, id: number) =>
   groupsOn(machines).find(({ groupId }) => groupId === id)!;
+
+const isAbandoned = ({ disk }: Machine) =>
+  disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/stopped-by-recovery`);
 
 async function values(cluster: Cluster) {
   const nodes = await cluster.program(() =>
@@ -62,6 +65,8 @@ async function start(world: World) {
   await age(cluster);
   await cluster.complete(`cluster set-replicas 2 --group ${PAIR} --yes`);
   await place(cluster, PLACES);
+  // The former replicas are deleted meanwhile.
+  await world.sleep(20_000);
   return cluster;
 }
 
@@ -139,9 +144,7 @@ export const SCENARIOS: Scenarios = {
     lost.forEach((machine) => (machine.mayExitUntilMs = Infinity));
     returns.forEach((each) => each());
     await world.sleep(10_000);
-    assert.ok(
-      lost.every(({ disk }) => disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/stopped-by-recovery`)),
-    );
+    assert.ok(lost.every(isAbandoned));
   },
 
   async "survivors that start long before the recovered node keep their writes"(world) {
@@ -186,6 +189,40 @@ export const SCENARIOS: Scenarios = {
       groupOf(cluster, 1).voters.toSorted((a, b) => a - b),
       [1, 2, 4, 5],
     );
+  },
+
+  async "lost nodes that return before the recovered node are abandoned when it starts"(world) {
+    const cluster = await start(world);
+    const lost = cluster.machines.slice(3);
+    const disaster = await loseMachines(cluster, lost, 0);
+    await recoverStopped(cluster, SENTENCE);
+    lost.forEach((machine) => (machine.mayExitUntilMs = Infinity));
+    disaster.repower();
+    for (const machine of cluster.machines.toReversed()) {
+      cluster.start(machine);
+      await world.sleep(10_000);
+    }
+    assert.ok(lost.every(isAbandoned));
+  },
+
+  async "a survivor that has continued the old history with the lost nodes is rebuilt"(world) {
+    const cluster = await startCluster(world, { nodes: 5, settings: SOON_COMPACTED });
+    await age(cluster);
+    cluster.machines.forEach((machine) => (machine.mayExitUntilMs = Infinity));
+    const disaster = await loseMachines(cluster, cluster.machines.slice(2), 0);
+    await recoverStopped(cluster, "node 3, node 4, node 5 will never start again");
+    const [first, second] = cluster.machines;
+    disaster.repower();
+    cluster.start(second!);
+    for (let count = 0; count < 100; count++) {
+      await put(cluster, 1, "discarded".padEnd(3000));
+    }
+    cluster.start(first!);
+    await world.sleep(20_000);
+    await settle(cluster);
+    assert.ok(disaster.lost.every(isAbandoned));
+    assert.notDeepEqual(second!.disk.filesIn(`${DATA_DIR}/dropped`), []);
+    assert.doesNotMatch((await cluster.dt("kv get key")).stdout, /discarded/u);
   },
 
   "every kind of group recovers after two of five pods have returned with empty volumes": (world) =>

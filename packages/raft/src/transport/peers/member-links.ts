@@ -89,6 +89,8 @@ export class MemberLinks {
   hasOneClock: boolean;
   /** Returns further addresses to try for an unreachable member. */
   candidates: (nodeId: NodeId) => readonly Member[] = () => [];
+  /** Returns the only addresses to dial for some members. */
+  pinned: () => readonly Member[] = () => [];
   /** A member has rejected this node's data directory. Copies must not find each other, and form a second cluster beside it. */
   #isCopy = false;
   readonly #config: MemberLinksConfig;
@@ -343,7 +345,8 @@ export class MemberLinks {
     this.#closing.add(closed);
   }
 
-  #dial(member: Member, isGuest: boolean): MemberLink {
+  #dial(known: Member, isGuest: boolean): MemberLink {
+    const member = this.pinned().find((each) => each.nodeId === known.nodeId) ?? known;
     const { nodeId, clusterId, processId, address, stores, fence } = this.#config;
     const capabilities = [...storeCapabilities(stores), ...BUILD_CAPABILITIES];
     const { nodeId: peer, host, port } = member;
