@@ -135,7 +135,7 @@ function consumerSteps({ groups, offsets }: RecoveryPlan): (string | false)[] {
         `  dt mq seek GROUP ${topic} --partition ${partition ?? "N"} --to ${end ?? "latest"}${partition === null ? `\n    (N is the partition of group ${groupId} in dt mq topic describe)` : ""}`,
     ),
     emptied.length > 0 &&
-      `the committed offsets in group ${emptied.join(", ")} are lost. Before producers start, run for each consumer group that dt mq group list lacks: dt mq seek GROUP TOPIC --to earliest`,
+      `the committed offsets in group ${emptied.join(", ")} are lost, so its consumer groups repeat the retained messages. If a node runs 0.5.0 or earlier, run for each consumer group that dt mq group list lacks, before producers start: dt mq seek GROUP TOPIC --to earliest`,
   ];
 }
 
