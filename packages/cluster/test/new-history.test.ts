@@ -205,6 +205,7 @@ test("a drill on copies of several nodes does not displace the originals", async
   await site.stop();
   await site.recover([1, 2, 3]);
   await site.start(1, 2, 3);
+  await until(() => (site.group(1, 1)?.configuration.prepareIndex ?? 0) > 0);
   await site.replicated(1);
   await site.stop();
   const drill = new Site(await newMembers(3));
@@ -402,7 +403,7 @@ test("a survivor whose snapshot has discarded writes stops, and acknowledges not
   const segments = (): string[] => readdirSync(join(site.dataDir(2), "1", "log"));
   await until("the compaction", () => segments().every((name) => Number.parseInt(name) !== 1));
   await site.stop();
-  await site.recover([3, 2]);
+  await site.recover([3, 2], [1]);
   await site.start(3, 2);
   await expect.poll(() => [...site.failures]).toEqual([[2, "DT_RAFT_INTERNAL"]]);
   const { commitIndex, configuration } = site.node(3).configGroup.status();
@@ -418,6 +419,7 @@ test("a recovery that keeps every node changes all addresses, and new nodes join
   await site.stop();
   await site.recover([1, 2, 3]);
   await site.start(1, 2, 3);
+  await until(() => (site.group(1, 1)?.configuration.prepareIndex ?? 0) > 0);
   await site.tree().put("kept", "1");
   await site.replicated(1);
   await site.stop();

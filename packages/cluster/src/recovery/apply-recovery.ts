@@ -3,6 +3,7 @@ import { forceMembers, type RaftLog } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
 import {
   openReadOnly,
+  removeIfThere,
   requireIdentity,
   restoreStatus,
   startHistory,
@@ -60,6 +61,8 @@ export async function applyRecovery(
       );
       const wanted: Abandonment = { ...plan.consensus, gone: [...plan.gone], groups };
       await writeText(nodeFileSystem, join(dataDir, ABANDONMENT_FILE), JSON.stringify(wanted));
+    } else if (plan.groups[0]?.groupId === CONFIG_GROUP_ID) {
+      await removeIfThere(nodeFileSystem, join(dataDir, ABANDONMENT_FILE));
     }
     if (plan.groups[0]?.groupId === CONFIG_GROUP_ID) {
       await clearOwnAbandonment(dataDir);

@@ -81,12 +81,13 @@ async function applyPart(
   timeoutMs: number,
 ): Promise<void> {
   const before = await askSurvivor(raft, node, timeoutMs, part);
-  const { runId, problem } = await retryUntil(() => askSurvivor(raft, node, timeoutMs), {
+  const after = await retryUntil(() => askSurvivor(raft, node, timeoutMs), {
     timeoutMs: Math.max(timeoutMs, RESTART_MS),
-    isDone: (now) => now.runId !== before.runId,
+    isDone: (now) => now !== null && now.runId !== before?.runId,
     isRetryable: (error) => error instanceof RpcError,
   });
-  if (runId === before.runId || problem !== "") {
+  const { runId = before?.runId, problem = "" } = after ?? {};
+  if (runId === before?.runId || problem !== "") {
     const reason = `node ${node.nodeId} ${problem === "" ? "has not restarted" : `needs dt log recover: ${problem}`}`;
     const groups = part.groups.map((groupId) => ({ groupId, reason }));
     throw new ServerError({ code: "DT_SERVER_GROUP_PENDING", groups });

@@ -190,13 +190,13 @@ function rejection({ raft }: SurvivorParts, reason: string): ServiceError {
   return new ServiceError(Status.invalid, "DT_SERVER_ARGUMENT", message);
 }
 
-/** Queries a node. With `part`, the node carries that out, and the response lacks the groups. */
+/** Queries a node; null if it has no data yet. With `part`, the node carries that out, and the response lacks the groups. */
 export async function askSurvivor(
   raft: RaftClient,
   node: Pick<Member, "host" | "port">,
   timeoutMs: number,
   part?: Request,
-): Promise<Survivor> {
+): Promise<Survivor | null> {
   const channel = (await connectWithin(raft, node, timeoutMs)) as RpcClient;
   return channel.call(
     RECOVER_COMMAND,
@@ -204,7 +204,7 @@ export async function askSurvivor(
     timeoutMs,
     (writer, text) => writer.utf8(text),
     part === undefined ? "" : JSON.stringify(part),
-    (body, start, end) => JSON.parse(body.toString("utf8", start, end)) as Survivor,
+    (body, start, end) => JSON.parse(body.toString("utf8", start, end)) as Survivor | null,
   );
 }
 
