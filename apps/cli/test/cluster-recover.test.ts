@@ -8,6 +8,7 @@ import { formatAddress, startCluster, type GroupRow } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
+import { age, startRestored } from "./aged.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
 
 const SENTENCE = "node 1, node 3 will never start again; group 13 will start empty";
@@ -16,13 +17,7 @@ test(
   "one command promotes a region, and resumes after each interruption",
   { timeout: 8 * TIMEOUT_MS },
   async () => {
-    const cluster = await startCluster({
-      directory: scratchDirectory(),
-      nodeCount: 4,
-      zones: 2,
-      readyTimeoutMs: 2 * TIMEOUT_MS,
-    });
-    onTestFinished(() => cluster.close());
+    const cluster = await startRestored({ directory: scratchDirectory(), nodeCount: 4, zones: 2 });
     const attempt = (line: string, ...more: string[]) =>
       run([...line.split(" "), ...more, "--timeout", `${TIMEOUT_MS}`], {
         env: { DT_ENDPOINTS: cluster.endpoints },
@@ -41,12 +36,13 @@ test(
         `--${node.zone === "a" ? "voter" : "observer"} ${node.nodeId}=${formatAddress(node)}`,
     );
     await dt(`cluster change ${roles.join(" ")}`);
-    await dt("cluster set-leader-zones a");
     await dt("cluster add-group --id 10 --nodes 1,2,3");
     await dt("cluster add-group --id 11 --nodes 1,2,3,4");
     await dt("cluster add-group --id 12 --nodes 2,4 --replicas 2");
     await dt("cluster add-group --id 13 --nodes 1");
     await Promise.all([1, 10, 12, 13].map((id) => tree(id).put("key", "1")));
+    await age(cluster, 1, 10, 11, 12);
+    await dt("cluster set-leader-zones a");
     await until("the replication", async () =>
       (await groups()).every(({ outlook }) => outlook.lag === 0),
     );

@@ -16,7 +16,6 @@ import {
   ClusterAdmin,
   formatAddress,
   GroupDirectory,
-  startCluster,
   type GroupRow,
   type NewGroup,
   TopicAdmin,
@@ -25,6 +24,7 @@ import { COORDINATOR_KIND } from "@dt/cluster/internal";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
+import { age, startRestored } from "./aged.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
 
 const PATIENCE_MS = 60_000;
@@ -32,7 +32,7 @@ vi.setConfig({ testTimeout: 6 * PATIENCE_MS });
 
 async function scratch(nodeCount: number) {
   const directory = mkdtempSync(join(tmpdir(), "dt-cli-recover-"));
-  const cluster = await startCluster({ directory, nodeCount, readyTimeoutMs: 2 * PATIENCE_MS });
+  const cluster = await startRestored({ directory, nodeCount });
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
   onTestFinished(async () => {
     await raft.close();
@@ -134,6 +134,7 @@ test("one command recovers every group of the only survivor, and new nodes resto
   }
   await dt("mq", "produce", "cut", "<lost>");
   await dt("mq", "seek", "audit", "cut", "--to", "4");
+  await age(cluster, 1, own, pair, flat);
   await crash();
   const { dataDir } = cluster.node(1);
   const messages = readFileSync(segmentOf(dataDir, cut));
@@ -229,6 +230,7 @@ test("with two survivors, recovery skips groups with a majority and names those 
   for (const { groupId } of coordinators) {
     await metadata.change(groupId, { members: [1, 2, 5] });
   }
+  await age(cluster, 1, majority, here, there);
   await metadata.change(witnessed, { members: [2] });
   await settled();
   await crash(async () => {

@@ -12,6 +12,13 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
       "a cluster stayed without a leader although every node was configured with the new addresses",
   },
   {
+    releases: ["715ebb5a"],
+    file: "packages/cluster/test/new-history.test.ts",
+    tests: ["a survivor whose snapshot has discarded writes stops"],
+    kind: "corrected",
+    reason: "a recovery discarded acknowledged writes although the survivors were a majority",
+  },
+  {
     releases: ["2cc2ba62", "b04252e8", "cddabb38"],
     file: "apps/cli/test/completion.test.ts",
     tests: ['completes "dt cluster re"'],

@@ -5,11 +5,7 @@ import { AIM_MS, type Cluster } from "./cluster.ts";
 import { inject, type FaultName } from "./faults.ts";
 import { groupsOn } from "./groups.ts";
 import { Machine } from "./machine.ts";
-
-export function sample<T>(random: SimRandom, items: readonly T[], count: number): T[] {
-  const left = [...items];
-  return items.slice(0, count).flatMap(() => left.splice(random.int(0, left.length - 1), 1));
-}
+import { sample } from "./sample.ts";
 
 /** Decides when and where faults happen. */
 export class Nemesis {

@@ -6,7 +6,7 @@ import { checkDrain, checkHeldBack } from "../checks/upgrade.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { groupsOn, replicasOn } from "../cluster/groups.ts";
 import type { Machine } from "../cluster/machine.ts";
-import { sample } from "../cluster/nemesis.ts";
+import { sample } from "../cluster/sample.ts";
 
 /** Starts the nodes in any order. */
 export async function install(cluster: Cluster, random: SimRandom): Promise<void> {

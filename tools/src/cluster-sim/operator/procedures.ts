@@ -2,7 +2,7 @@ import type { SimRandom } from "@dt/raft/testing";
 import { settle } from "../checks/convergence.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { groupsOn, type Group } from "../cluster/groups.ts";
-import { sample } from "../cluster/nemesis.ts";
+import { sample } from "../cluster/sample.ts";
 import { restoreBackup, saveBackup } from "./backup.ts";
 import { drawReplicas, recreateTopic, recreateTree, resize } from "./groups.ts";
 import { addNode, balance, raiseLevel, removeNode, replaceNode, restartNode } from "./nodes.ts";

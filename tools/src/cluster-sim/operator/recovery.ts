@@ -7,7 +7,7 @@ import type { CommandResult } from "../cluster/command.ts";
 import { inject } from "../cluster/faults.ts";
 import { groupsOn, hasQuorum, replicasOn, type Group } from "../cluster/groups.ts";
 import { DATA_DIR, type Machine } from "../cluster/machine.ts";
-import { sample } from "../cluster/nemesis.ts";
+import { sample } from "../cluster/sample.ts";
 import { Disk } from "../runtime/disk.ts";
 import { Violation } from "../runtime/world.ts";
 import { addNode, balance, replaceNode } from "./nodes.ts";

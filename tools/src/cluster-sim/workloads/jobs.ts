@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@dt/mq";
 import { checkJobs } from "../../queue-histories/check-jobs.ts";
 import type { AddEvent, RunEvent } from "../../queue-histories/job-event.ts";
-import { sample } from "../cluster/nemesis.ts";
+import { sample } from "../cluster/sample.ts";
 import { createTopic, drawReplicas } from "../operator/groups.ts";
 import type { Call, Workload } from "./application.ts";
 

@@ -5,7 +5,7 @@ import type * as KafkaJs from "kafkajs";
 import type { Cluster } from "../cluster/cluster.ts";
 import { CONFIG, COORDINATOR } from "../cluster/groups.ts";
 import type { Machine } from "../cluster/machine.ts";
-import { sample } from "../cluster/nemesis.ts";
+import { sample } from "../cluster/sample.ts";
 import { createTopic, drawReplicas } from "../operator/groups.ts";
 import { current } from "../runtime/context.ts";
 import type { Activity, Application, Workload } from "./application.ts";

@@ -31,7 +31,7 @@ const put = (cluster: Cluster, groupId: number, value: string) =>
     new KvClient(clientOf(cluster), { groupId, session: true }).put("key", value),
   );
 const groupOf = ({ machines }: Cluster, id: number) =>
-  groupsOn(machines).find(({ groupId }) => groupId === id)!;
+  groupsOn(machines).find(({ groupId }) => groupId === id) ?? assert.fail(`no group ${id}`);
 
 const isAbandoned = ({ disk }: Machine) =>
   disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/stopped-by-recovery`);
@@ -117,7 +117,7 @@ export const SCENARIOS: Scenarios = {
     world,
   ) {
     const cluster = await start(world);
-    const heal = inject(cluster, "kill", [cluster.machines[1]!]);
+    const heal = inject(cluster, "kill", cluster.machines.slice(1, 2));
     await put(cluster, PAIR, "degraded");
     const lost = cluster.machines.slice(3);
     const returns = lost.map((machine) => machine.takeDown("power"));
@@ -157,6 +157,7 @@ export const SCENARIOS: Scenarios = {
     await cluster.complete(`cluster change ${members.join(" ")}`);
     const line = await recoverStopped(cluster, SENTENCE);
     const [first, ...others] = cluster.machines;
+    assert.ok(first);
     await cluster.complete(
       `${line} --group ${PAIR} --confirm "node 5 will never start again"`,
       undefined,
@@ -165,17 +166,17 @@ export const SCENARIOS: Scenarios = {
     others.forEach((machine) => cluster.start(machine));
     await world.sleep(40_000);
     await put(cluster, 1, "new");
-    cluster.start(first!);
+    cluster.start(first);
     await settle(cluster);
     assert.equal(await values(cluster), "new,old,old,old,none");
-    assert.ok(!first!.disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/abandonment.json`));
+    assert.ok(!first.disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/abandonment.json`));
   },
 
   async "nodes that are not administrators finish a recovery, and its observers become voters"(
     world,
   ) {
     const cluster = await startCluster(world, { nodes: 5, observers: 2, isSecured: true });
-    await loseMachines(cluster, [cluster.machines[2]!], 0);
+    await loseMachines(cluster, cluster.machines.slice(2, 3), 0);
     await recoverStopped(cluster, "node 3 will never start again");
     for (const machine of cluster.machines) {
       const config = JSON.parse(String(machine.files[CONFIG_FILE]));
@@ -212,16 +213,17 @@ export const SCENARIOS: Scenarios = {
     const disaster = await loseMachines(cluster, cluster.machines.slice(2), 0);
     await recoverStopped(cluster, "node 3, node 4, node 5 will never start again");
     const [first, second] = cluster.machines;
+    assert.ok(first && second);
     disaster.repower();
-    cluster.start(second!);
+    cluster.start(second);
     for (let count = 0; count < 100; count++) {
       await put(cluster, 1, "discarded".padEnd(3000));
     }
-    cluster.start(first!);
+    cluster.start(first);
     await world.sleep(20_000);
     await settle(cluster);
     assert.ok(disaster.lost.every(isAbandoned));
-    assert.notDeepEqual(second!.disk.filesIn(`${DATA_DIR}/dropped`), []);
+    assert.notDeepEqual(second.disk.filesIn(`${DATA_DIR}/dropped`), []);
     assert.doesNotMatch((await cluster.dt("kv get key")).stdout, /discarded/u);
   },
 

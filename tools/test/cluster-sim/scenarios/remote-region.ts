@@ -1,9 +1,17 @@
 import assert from "node:assert/strict";
 import type { GroupRow } from "@dt/server";
 import { DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
+import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
 import { between } from "../../../src/cluster-sim/runtime/network.ts";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { machinesOf, scripted, TIMEOUT_MS, until, type ScriptedNode } from "../scripted-cluster.ts";
+import {
+  inProcess,
+  machinesOf,
+  scripted,
+  TIMEOUT_MS,
+  until,
+  type ScriptedNode,
+} from "../scripted-cluster.ts";
 
 function flags(flag: string, nodes: readonly ScriptedNode[]): string {
   return nodes.map((node) => `${flag} ${node.machine.member}`).join(" ");
@@ -12,6 +20,7 @@ function flags(flag: string, nodes: readonly ScriptedNode[]): string {
 export const SCENARIOS: Scenarios = {
   "remote observers take over by plan, and after the loss of the primary region": scripted(
     async (cluster) => {
+      await inProcess(age(cluster));
       const a = [cluster.node(1), cluster.node(3)];
       const b = [cluster.node(2), cluster.node(4)];
       const [zoneA, zoneB] = cluster.machines.map((machine) => cluster.zoneOf(machine));
@@ -76,6 +85,6 @@ export const SCENARIOS: Scenarios = {
         "third",
       ]);
     },
-    { nodes: 4, zones: 2 },
+    { nodes: 4, zones: 2, settings: SOON_COMPACTED },
   ),
 };
