@@ -55,9 +55,9 @@ export interface KafkaAccess {
   mechanisms(socket: Socket): readonly ServerMechanism[];
   /**
    * Returns null if this node's permissions are current. Otherwise the peer's requests wait for the promise, and a rejection
-   * closes the connection. Default: they are always current.
+   * closes the connection. With `isStale`, the request only reads what may be outdated anyway. Default: they are always current.
    */
-  whenCurrent?(peer: KafkaPeer): Promise<void> | null;
+  whenCurrent?(peer: KafkaPeer, isStale?: boolean): Promise<void> | null;
   /** Whether access control is enabled. If not, every client may read and write all topics. */
   readonly hasRights: boolean;
   /**

@@ -61,8 +61,8 @@ export class ClientAccess implements KafkaAccess {
       : [scram, ...(isPrivate(socket) ? [plainMechanism(this.logins)] : [])];
   }
 
-  whenCurrent(caller: Caller): Promise<void> | null {
-    return this.guard.whenCurrent(caller);
+  whenCurrent(caller: Caller, isStale: boolean = false): Promise<void> | null {
+    return this.guard.whenCurrent(caller, isStale);
   }
 
   allows(caller: Caller, right: "read" | "write" | "admin", topic: string): boolean {

@@ -112,6 +112,12 @@ export function isOpenRequest(frame: Buffer, login: KafkaLogin): boolean {
   return login.isRaw || (found !== null && OPEN.has(found.name));
 }
 
+/** Whether a request asks where to send others. An isolated node must respond, so that its clients leave. */
+export function isRoutingRequest(frame: Buffer): boolean {
+  const name = frame.length < HEADER_BYTES ? null : findApi(frame.readInt16BE(0))?.name;
+  return name === "metadata" || name === "findCoordinator";
+}
+
 /** Decodes a request without its length prefix. Throws a ProtocolError, which may be a TooManyElements. */
 export function decodeRequest(frame: Buffer, login: KafkaLogin, maxElements: number): Request {
   const open = decodeHeader(frame, login, maxElements);

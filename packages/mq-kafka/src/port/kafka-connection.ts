@@ -8,6 +8,7 @@ import {
   decodeLargeRequest,
   decodeRequest,
   isOpenRequest,
+  isRoutingRequest,
   type Request,
 } from "../handlers/dispatch.ts";
 import type { Origin } from "../handlers/handler.ts";
@@ -209,7 +210,9 @@ export class KafkaConnection {
   async #handle(frame: Buffer, origin: Origin): Promise<readonly Buffer[] | null> {
     const { peer } = this.#login;
     const isOpen = peer === null || isOpenRequest(frame, this.#login);
-    const current = isOpen ? null : (this.#host.access.whenCurrent?.(peer) ?? null);
+    const current = isOpen
+      ? null
+      : (this.#host.access.whenCurrent?.(peer, isRoutingRequest(frame)) ?? null);
     if (current !== null) {
       this.#isBlocked = true;
       await current;

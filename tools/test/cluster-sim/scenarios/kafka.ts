@@ -59,7 +59,7 @@ export const SCENARIOS: Scenarios = {
       });
       await untilEqual(() => values, ["a"]);
     },
-    LAYOUT,
+    { ...LAYOUT, isSecured: true },
   ),
 
   "a stopped node is no Kafka broker, but an assignment may name it": scripted(
