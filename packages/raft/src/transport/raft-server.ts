@@ -154,7 +154,7 @@ export class RaftServer {
     const { host, port } = config.advertise ?? ownMember ?? config.listen ?? { host: "", port: 0 };
     const rpc = { ...MEMBER_LINK, ...definedFields(config.rpcClient) };
     const fence = new HistoryFence({
-      onLaterHistory: (startMs) => this.transport.reconnectOutside(startMs),
+      onLaterHistory: (startMs, kept) => this.transport.reconnectOutside(startMs, kept),
       onAbandoned: (error) => config.cluster?.onAbandoned(error),
     });
     const self: Self = {

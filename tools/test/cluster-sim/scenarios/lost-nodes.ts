@@ -126,6 +126,8 @@ export const SCENARIOS: Scenarios = {
     await world.sleep(20_000);
     const terms = () => [1, MAJORITY].map((id) => groupOf(cluster, id).leader?.term);
     const before = terms();
+    const link = () => cluster.machines[0]?.raft?.transport.connectedPeer(2);
+    const connected = link();
     const { stderr } = await cluster.dt("cluster recover");
     assert.match(
       stderr,
@@ -134,6 +136,7 @@ export const SCENARIOS: Scenarios = {
     assert.equal((await cluster.dt(`cluster recover --confirm "${SENTENCE}"`)).code, 0);
     await settle(cluster);
     assert.deepEqual(terms(), before);
+    assert.ok(connected && link() === connected, "the survivors stay connected");
     assert.equal(await values(cluster), "old,old,old,old,none");
     assert.match(
       (await cluster.complete("audit --action recover")).stdout,

@@ -29,8 +29,8 @@ interface History {
 }
 
 export interface FenceEvents {
-  /** The node has learned of a later history. Connections that were accepted before must be checked again. */
-  onLaterHistory(startMs: number): void;
+  /** The node has learned of a later history. Connections that were accepted before must be checked again, except those to `kept`. */
+  onLaterHistory(startMs: number, kept?: readonly Member[]): void;
   onAbandoned(error: RaftError): void;
 }
 
@@ -63,7 +63,12 @@ export class HistoryFence {
     const startMs = this.#startMs();
     this.#lastStartMs = startMs;
     if (before !== null && startMs !== null && startMs > before) {
-      this.#events.onLaterHistory(startMs);
+      // A leader records a history while the groups serve, so its members stay connected.
+      const { members, nextVoters, prepareIndex } = (this.#group as ClusterGroup).configuration;
+      this.#events.onLaterHistory(
+        startMs,
+        nextVoters.length > 0 || prepareIndex > 0 ? members : [],
+      );
     }
   }
 

@@ -193,10 +193,21 @@ export class MemberLinks {
     }
   }
 
-  /** Repeats the handshake with every node that did not announce this history. */
-  reconnectOutside(startMs: number): void {
-    for (const { connection } of this.#links.flatMap(({ client, urgent }) => [client, urgent])) {
-      if (connection !== null && (announcedStartMs(connection.peer) ?? 0) !== startMs) {
+  /** Repeats the handshake with every node that did not announce this history, unless it runs at its address in `kept`. */
+  reconnectOutside(startMs: number, kept: readonly Member[], incoming: Iterable<Connection>): void {
+    const processes = this.#links
+      .filter(({ member }) =>
+        kept.some((each) => each.nodeId === member.nodeId && isSameAddress(each, member)),
+      )
+      .map(({ client }) => client.connection?.peer.processId);
+    const outgoing = this.#links.flatMap(({ client, urgent }) => [
+      client.connection,
+      urgent.connection,
+    ]);
+    for (const connection of [...outgoing, ...incoming].filter((each) => each !== null)) {
+      const { peer } = connection;
+      const isKept = peer.role === MEMBER_ROLE && processes.includes(peer.processId);
+      if (!isKept && (announcedStartMs(peer) ?? 0) !== startMs) {
         void connection.close({ drainMs: 0 });
       }
     }

@@ -53,7 +53,6 @@ import { FRAME_OVERHEAD_BYTES } from "../server-check.ts";
 import { randomInt } from "node:crypto";
 import type { Clock } from "@dt/fiber";
 import { QuiescentGroups } from "../../node/quiesce/quiescent-groups.ts";
-import { announcedStartMs } from "../handshake/history-fence.ts";
 
 /** No group has this id. An empty set would request the status of all groups. */
 const NO_GROUPS: ReadonlySet<number> = new Set([0]);
@@ -224,13 +223,8 @@ export class RpcTransport implements RaftTransport {
   }
 
   /** Makes the nodes of other histories repeat their handshakes. After a change of history, so do all clients. @internal */
-  reconnectOutside(startMs: number): void {
-    this.#links.reconnectOutside(startMs);
-    for (const connection of this.#server.connections) {
-      if ((announcedStartMs(connection.peer) ?? 0) !== startMs) {
-        void connection.close({ drainMs: 0 });
-      }
-    }
+  reconnectOutside(startMs: number, kept: readonly Member[] = []): void {
+    this.#links.reconnectOutside(startMs, kept, this.#server.connections);
   }
 
   setLevel(groupId: number, level: number): void {
