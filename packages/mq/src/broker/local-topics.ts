@@ -85,6 +85,16 @@ export class LocalTopics implements TopicSource {
     return value !== null && isDeletedPartition(decodeGroupEntry(groupId, value.copyValue()));
   }
 
+  /** @internal */
+  createdMs(groupId: number): number {
+    const value = valueAt(this.#stateMachine.directory, groupKey(groupId));
+    const entry = value && decodeGroupEntry(groupId, value.copyValue());
+    // A partition that has started empty has a new incarnation, but may have had committed offsets.
+    return entry === null || entry instanceof Error || entry.emptiedMs !== undefined
+      ? 0
+      : entry.incarnation;
+  }
+
   /** Returns the topic of a partition's raft group, or an empty string if it is not known yet. */
   nameOf(groupId: number): string {
     this.#refresh();

@@ -591,7 +591,9 @@ export class Coordinator {
     // A group whose offsets are lost looks like a new one, until those offsets would have expired.
     const { emptiedMs } = this.#state;
     if (timeOf(this.#group) - emptiedMs < Math.max(known?.forgetAfterMs ?? 0, FORGET_AFTER_MS)) {
-      for (const name of partitions.filter((each) => !positions.has(each))) {
+      const isOlder = (name: PartitionName): boolean =>
+        (this.#topics.createdMs?.(this.#groupOf(name) ?? 0) ?? 0) <= emptiedMs;
+      for (const name of partitions.filter((each) => !positions.has(each) && isOlder(each))) {
         positions.set(name, this.#rewinder.current(name, LOST_POSITION));
       }
     }

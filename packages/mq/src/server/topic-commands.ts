@@ -17,6 +17,8 @@ export interface TopicSource {
   coordinators?(): readonly number[];
   /** True if the metadata records that the partition with this raft group was deleted. An unknown one may just be new. @internal */
   isDeleted?(groupId: number): boolean;
+  /** When the partition with this raft group was created; 0 if unknown. @internal */
+  createdMs?(groupId: number): number;
   /** The histories of the partitions that were restored, recovered or recreated, by raft group. A change makes a new map. @internal */
   histories?(): ReadonlyMap<number, Histories>;
 }

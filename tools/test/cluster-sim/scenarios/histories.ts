@@ -150,6 +150,13 @@ export const SCENARIOS: Scenarios = {
         eachMessage: async ({ message }) => void read.kafka.push(String(message.value)),
       });
       await untilEqual(() => read, { native: ["read", "backlog"], kafka: ["read", "backlog"] });
+
+      await inProcess(cluster.complete("mq topic create later --partitions 1"));
+      await inProcess(cluster.complete("mq produce later skipped"));
+      const admin = clientOf(cluster).admin();
+      await admin.connect();
+      const [later] = await admin.fetchOffsets({ groupId: "kafka", topics: ["later"] });
+      assert.equal(later?.partitions[0]?.offset, "-1");
     },
     { settings: KAFKA_SETTINGS },
   ),
