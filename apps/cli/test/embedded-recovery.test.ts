@@ -1,5 +1,5 @@
 // The recoveries in the guides of services and queues, and the other tools on a service's database.
-import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startNode, type RunningNode } from "@dt/cluster";
 import { connect as connectQueue } from "@dt/mq";
@@ -150,6 +150,30 @@ test("the tools save, verify, recover and repair a service whose rows are only i
 
   cpSync(join(cwd, "stale.db"), state("1", "state.db"));
   expect((await attempt("log verify 1")).stdout).toContain("the database lacks entries");
+  readdirSync(state("1")).forEach((file) => rmSync(state("1", file)));
+  expect((await attempt("log verify 1")).stdout).toContain("no snapshot or database");
+  expect(await recover()).toContain("unusable here");
+});
+
+test("a backup takes a service from its whole log if its database is corrupt", async () => {
+  const { cwd, endpoints, options, dt, restore } = await site("shop");
+  const add = async (prefix: string): Promise<number> => {
+    const served = await Promise.all([1, 2, 3].map((id) => serve(Shop, options(id, prefix + id))));
+    await using shop = await connect(Shop, endpoints, PATIENT);
+    const id = await shop.add();
+    await replicated(
+      served.map(({ node }) => node),
+      2,
+    );
+    await Promise.all(served.map((each) => each.close()));
+    return id;
+  };
+  await add("old");
+  const [file = ""] = globSync(join(cwd, "old1/2/state/*/state.db"));
+  overwrite(file, readFileSync(file).indexOf(NOTE) & ~4095);
+  await dt("backup save shop.backup --data old1");
+  await restore("shop.backup");
+  expect(await add("")).toBe(2);
 });
 
 test("an embedded broker keeps its jobs through a restore and a recovery", async () => {

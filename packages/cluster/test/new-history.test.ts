@@ -8,7 +8,7 @@ import { adoptCopy } from "@dt/raft-log-file";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { askNodes } from "../src/admin/node-reports.ts";
-import { restoreBackup, saveBackup } from "../src/index.ts";
+import { planRecovery, restoreBackup, saveBackup } from "../src/index.ts";
 import { dropCorruptEntries } from "../src/internal.ts";
 import { Site } from "./disaster.kit.ts";
 import { newMembers } from "./own-kinds.kit.ts";
@@ -195,6 +195,23 @@ test("a recovered copy at another address has no effect on the original cluster"
   await site.tree().put("later", "1");
   await site.replicated(1);
   expect([...site.failures]).toEqual([]);
+});
+
+test("a copy that keeps every node at a new address is forced, unlike its original", async () => {
+  const site = await Site.start(3);
+  await site.tree().put("key", "1");
+  await site.replicated(1);
+  await site.stop();
+  const drill = new Site(await newMembers(3));
+  cpSync(site.dataDir(1), drill.dataDir(1), { recursive: true });
+  await adoptCopy(drill.dataDir(1));
+  const plan = (of: Site) =>
+    planRecovery(of.dataDir(1), { keep: drill.members, start: site.members });
+  expect(await plan(drill)).toMatchObject({ groups: [{ action: { kind: "force" } }] });
+  expect(await plan(site)).toMatchObject({
+    groups: [{ action: { kind: "leave", lastIndex: expect.any(Number) } }],
+    consensus: { promoted: [] },
+  });
 });
 
 test("a drill on copies of several nodes does not displace the originals", async () => {

@@ -20,3 +20,4 @@ export {
   writeFrom,
   writeText,
 } from "./fs/file-io.ts";
+export { ADOPTED_STARTS } from "./directory/adopt-copy.ts";

@@ -65,7 +65,8 @@ export async function recoverNode(
   if (failed.length === 0) {
     const order =
       plan.contested?.length === 0 ? "the survivors" : "this node first, then the other survivors";
-    await print(stdout, `done: start ${order}\n`);
+    const hasSteps = plan.groups.some(({ action }) => action.kind === "elsewhere");
+    await print(stdout, `done: start ${order}${hasSteps ? ", after the steps above" : ""}\n`);
   } else {
     const ids = failed.map(({ groupId }) => groupId).join(", ");
     await print(stdout, `incomplete: every group except ${ids} was recovered\n`);

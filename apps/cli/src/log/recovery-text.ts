@@ -118,7 +118,9 @@ export function describeNextSteps(plan: RecoveryPlan, isPartial: boolean): strin
 }
 
 /** Returns the steps that keep consumers from skipping new messages. */
-function consumerSteps({ groups, offsets }: RecoveryPlan): (string | false)[] {
+function consumerSteps({ groups, offsets, consensus }: RecoveryPlan): (string | false)[] {
+  // At the feature level of such a plan, coordinators rewind the offsets themselves.
+  const unchecked = consensus === undefined ? offsets.unchecked : [];
   const isShortened = ({ entry, action }: GroupPlan): boolean =>
     entry?.kind === PARTITION_KIND && action.kind !== "leave";
   const emptied = idsOf(
@@ -128,9 +130,9 @@ function consumerSteps({ groups, offsets }: RecoveryPlan): (string | false)[] {
   return [
     groups.some(isShortened) &&
       "restart the consumers of 0.4.0 or earlier that have no committed offset: such a consumer may hold an offset after the end of a recovered partition",
-    offsets.unchecked.length > 0 &&
+    unchecked.length > 0 &&
       "below feature level 5, before producers and consumers start, run dt mq group describe GROUP for each group in dt mq group list. Where the offset is above the end, run:",
-    ...offsets.unchecked.map(
+    ...unchecked.map(
       ({ groupId, topic, partition, end }) =>
         `  dt mq seek GROUP ${topic} --partition ${partition ?? "N"} --to ${end ?? "latest"}${partition === null ? `\n    (N is the partition of group ${groupId} in dt mq topic describe)` : ""}`,
     ),

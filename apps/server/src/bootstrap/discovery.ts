@@ -130,7 +130,7 @@ export async function isBootstrapping(
         const names = (mayBootstrap && config.seed ? [config.seed] : missing).map(formatAddress);
         logger.info(
           { missing: names },
-          "waiting for all initial members before bootstrapping the cluster",
+          `waiting for ${mayBootstrap ? "cluster.seed" : "all initial members"} before bootstrapping the cluster`,
         );
       }
       await sleep(PAUSE_MS, null, { signal });

@@ -2,7 +2,7 @@
 // node leads carries it out.
 import { onChange, type KvResult, type KvStateMachine } from "@dt/kv";
 import { valueAt } from "@dt/kv/internal";
-import { RaftError, type Configuration, type Member, type RaftGroup } from "@dt/raft";
+import { RaftError, type Configuration, type RaftGroup } from "@dt/raft";
 import * as z from "zod";
 import { askNodes, reportedGroups } from "../admin/node-reports.ts";
 import { changedEntry } from "../metadata/group-admin.ts";
@@ -26,8 +26,10 @@ export const ABANDONMENT = z.object({
   /** The start of the new history. A later recovery or restore cancels the abandonment. */
   startMs: z.int().min(1).max(1e14),
   gone: z.array(ID),
-  /** The survivors that become voters if they are observers. */
-  voters: MEMBERS,
+  /** The addresses that the operator has given for the survivors. */
+  keep: MEMBERS,
+  /** The observers that become voters. */
+  promoted: z.array(ID),
   /** The groups that continue on `members`, or start empty on the first of them. All others only lose the gone nodes. */
   groups: z.array(
     z.object({
@@ -89,9 +91,9 @@ export async function finishAbandonments(term: LeaderTerm, parts: AbandonmentPar
       continue;
     }
     const { gone, startMs: historyStartMs } = wanted;
-    const change = (promoted: readonly Member[]): Promise<void> => {
+    const change = (promoted: readonly number[]): Promise<void> => {
       // The leader is listed, because an empty list would mean all nodes.
-      const only = [...gone, configGroup.nodeId, ...promoted.map(({ nodeId }) => nodeId)];
+      const only = [...gone, configGroup.nodeId, ...promoted];
       const voters = configGroup.configuration.members.filter(
         ({ nodeId }) => only.includes(nodeId) && !gone.includes(nodeId),
       );
@@ -103,7 +105,7 @@ export async function finishAbandonments(term: LeaderTerm, parts: AbandonmentPar
       await change([]);
     }
     if (startOf(configGroup) === historyStartMs) {
-      await change(wanted.voters);
+      await change(wanted.promoted);
     }
     await swapLocally(configGroup, ABANDONMENT_KEY, revision, "");
   }

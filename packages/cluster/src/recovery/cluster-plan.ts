@@ -104,7 +104,13 @@ export async function planClusterRecovery(
   );
   const isFenced = forced.every(({ from }) => from.level >= NEW_HISTORY_LEVEL);
   const changed = groups.flatMap((group) => changeOf(group, survivors, owner));
-  const abandon = { startMs: nextStartMs(config.configuration), gone, voters: [], groups: changed };
+  const abandon = {
+    startMs: nextStartMs(config.configuration),
+    gone,
+    keep: [],
+    promoted: [],
+    groups: changed,
+  };
   const consensus = leader === undefined ? null : { leader, abandon };
   return changed.length === 0 ? null : { keep, gone, isFenced, groups, consensus };
 }

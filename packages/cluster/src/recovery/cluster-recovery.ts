@@ -14,6 +14,8 @@ import { askSurvivor } from "./survivor-service.ts";
 
 /** A node verifies all of its logs before it applies its part. */
 const RESTART_MS = 600_000;
+/** The default timeout of a membership change. */
+const REMOVAL_MS = 60_000;
 
 /** The value of `UNFINISHED_KEY` if the config group was not forced, so that its witness records are valid. */
 const UNFORCED = "unforced";
@@ -35,7 +37,11 @@ export async function applyClusterRecovery(
     await abandonNodes(raft, consensus, timeoutMs);
     for (const { from, voters } of groups.filter((group) => group.action === "force")) {
       const request = { force: from.groupId, incarnation: from.incarnation, voters: [...voters] };
-      await askSurvivor(raft, memberOf(from.nodeId), timeoutMs, request);
+      // This client rejects a survivor until that has received the new history.
+      await retryUntil(() => askSurvivor(raft, memberOf(from.nodeId), timeoutMs, request), {
+        timeoutMs,
+        isRetryable: (error) => error instanceof RpcError && !error.mayHaveExecuted,
+      });
     }
     return;
   }
@@ -54,15 +60,20 @@ async function abandonNodes(
   timeoutMs: number,
 ): Promise<void> {
   await askSurvivor(raft, leader, timeoutMs, { abandon, mustBeSilent: true });
-  await metadataOf(raft).cas(UNFINISHED_KEY, { revision: 0 }, UNFORCED);
   const isPending = await retryUntil(async () => Boolean(await textAt(raft, ABANDONMENT_KEY)), {
-    timeoutMs,
+    timeoutMs: Math.max(timeoutMs, REMOVAL_MS),
     isDone: (now) => !now,
   });
   if (isPending) {
-    const groups = [{ groupId: CONFIG_GROUP_ID, reason: "the lost nodes are still members" }];
+    const groups = [
+      {
+        groupId: CONFIG_GROUP_ID,
+        reason: "it is still removing the lost nodes; run the command again",
+      },
+    ];
     throw new ServerError({ code: "DT_SERVER_GROUP_PENDING", groups });
   }
+  await metadataOf(raft).cas(UNFINISHED_KEY, { revision: 0 }, UNFORCED);
 }
 
 function metadataOf(raft: RaftClient): KvClient {

@@ -182,7 +182,8 @@ export class OfflineReplica {
     // Beside a corrupt snapshot, only the kind's own files suggest a store.
     const own = replicaDirectory(this.#data.path, this.#groupId, entry.incarnation);
     const hasFiles = existsSync(own) && (await this.#data.fileSystem.list(own)).length > 0;
-    if (hasFiles ? await this.#examine(false, null) : this.#isCovered(null)) {
+    // A kind that has created its directory and has nothing there has lost its store.
+    if (hasFiles ? await this.#examine(false, null) : existsSync(own) || this.#isCovered(null)) {
       return null;
     }
     const { prevIndex: index, prevTerm: term, prevChain: chain } = this.state;
@@ -253,6 +254,14 @@ export class OfflineReplica {
         if (!this.#isCovered(stored)) {
           problems.push(`the database lacks entries before ${firstIndex}, where the log starts`);
         }
+      } else if (
+        entry !== null &&
+        stateMachine === undefined &&
+        !this.#isCovered(await this.storedPosition(entry))
+      ) {
+        problems.push(
+          `no snapshot or database has the entries before ${firstIndex}, where the log starts`,
+        );
       }
     } catch (error) {
       problems.push(`the database is unusable: ${messageOf(error)}`);
@@ -413,7 +422,15 @@ export class OfflineReplica {
       return snapshot && { ...upTo(snapshot, firstRetained), stateMachine };
     }
     const store = stateMachine && (await loadStore(stateMachine, this.#groupId, entry.incarnation));
-    this.state = (await store?.snapshot(this.log, this.state, this.#snapshots)) ?? this.state;
+    const saved = await store
+      ?.snapshot(this.log, this.state, this.#snapshots)
+      .catch(async (error: unknown) =>
+        // A log that has every entry can replace a corrupt database.
+        stateMachine && "verifyStore" in stateMachine && (await this.#examine(false, null))
+          ? null
+          : Promise.reject(error),
+      );
+    this.state = saved ?? this.state;
     const { finished } = this.#snapshots;
     if (!(await this.#examine(false, null))) {
       if (finished[0] === undefined) {

@@ -10,14 +10,19 @@ import {
   type SnapshotMeta,
 } from "@dt/raft";
 import { LogError } from "@dt/raft-log-file";
-import { openReadOnly, restoreStatus, type ReadOnlyView } from "@dt/raft-log-file/internal";
+import {
+  ADOPTED_STARTS,
+  openReadOnly,
+  restoreStatus,
+  type ReadOnlyView,
+} from "@dt/raft-log-file/internal";
 import { formatAddress } from "../address.ts";
 import { argumentError } from "../errors.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, PARTITION_KIND } from "../metadata/names.ts";
 import { readStoredMembers } from "../node/stored-members.ts";
-import { nextStartMs } from "./abandonment.ts";
+import { nextStartMs, type Abandonment } from "./abandonment.ts";
 import { readMetadata, type ClusterMetadata } from "./cluster-metadata.ts";
 import type { GroupAction, GroupPlan, OffsetPlan, Replay } from "./group-plan.ts";
 import { requireQueue, useKind, type OfflineOptions } from "./offline-kinds.ts";
@@ -51,7 +56,7 @@ export interface RecoveryPlan {
   /** Further entries for the config group. @internal */
   readonly commands?: ForcedMembers["commands"];
   /** Set if the config group keeps its majority, and changes through consensus after the start. @internal */
-  readonly consensus?: { readonly startMs: number; readonly voters: Member[] } | undefined;
+  readonly consensus?: Omit<Abandonment, "gone" | "groups"> | undefined;
   /** The forced groups in which the other survivors are a majority, so that this node must start before them. @internal */
   readonly contested?: readonly number[];
   /** The kept nodes other than this one. */
@@ -189,16 +194,12 @@ class Planner {
     }
     const entry = this.#entryOf(groupId);
     const { force, level } = await this.#examine(groupId, entry);
-    let action: GroupAction = force;
-    if (
-      this.#request.groups === undefined &&
-      level >= ABANDON_LEVEL &&
-      (await this.#canAgree(force))
-    ) {
-      this.#consensus = { startMs: nextStartMs(force.before), voters: [...this.#request.keep] };
-      const end = `after entry ${force.lastIndex} of term ${force.term}`;
-      action = { kind: "leave", reason: `its majority is kept; this log ends ${end}` };
+    if (this.#request.groups === undefined && level >= ABANDON_LEVEL) {
+      this.#consensus = await this.#planConsensus(force);
     }
+    const reason = `its majority is kept; this log ends after entry ${force.lastIndex} of term ${force.term}`;
+    // Programs compare the ends of the survivors' logs.
+    const action: GroupAction = this.#consensus ? { ...force, kind: "leave", reason } : force;
     if (groupId === CONFIG_GROUP_ID) {
       this.#metadata = await readMetadata(this.#view);
     }
@@ -213,8 +214,12 @@ class Planner {
     };
   }
 
-  /** Whether the survivors can change the config group through consensus. */
-  async #canAgree({ before, foundIndex, members: { voters } }: Force): Promise<boolean> {
+  /** Undefined unless the survivors can change the config group through consensus. */
+  async #planConsensus({
+    before,
+    foundIndex,
+    members: { voters },
+  }: Force): Promise<RecoveryPlan["consensus"]> {
     // A bare raft server has no such file, and no code that finishes a recovery.
     const stored = await readStoredMembers(this.#view.data);
     const [was, is] = [stored, voters].map((list) =>
@@ -223,11 +228,16 @@ class Planner {
         .map(formatAddress)
         .join(),
     );
-    // Only a forced log separates a drill from the nodes that it leaves out.
-    const mayBeCopy = was !== is && this.#gone.size > 0;
+    const isAdopted = (this.#view.data.peers.ownStart?.number ?? 0) > ADOPTED_STARTS;
+    // Only a forced log separates a drill from its originals.
+    const mayBeCopy = was !== is && (this.#gone.size > 0 || isAdopted);
     // An only voter agrees with itself, and a corrupt log may not start without the lost nodes.
     const isShared = mustForce(before, [this.#nodeId]) && foundIndex === null;
-    return stored !== null && !mayBeCopy && isShared && this.#hasQuorum(before);
+    // A change of addresses keeps the roles.
+    const promoted = was === is ? voters.map(({ nodeId }) => nodeId) : [];
+    return stored !== null && !mayBeCopy && isShared && this.#hasQuorum(before)
+      ? { startMs: nextStartMs(before), keep: [...voters], promoted }
+      : undefined;
   }
 
   async #planGroup(groupId: number, entry: GroupEntry | null): Promise<GroupPlan> {

@@ -28,7 +28,7 @@ export async function readAbandonment(data: DataDirectory): Promise<Abandonment 
 /** The addresses of the survivors, until the config group has the new history. A recovered copy must not dial its originals. */
 export function pendingAddresses(raft: RaftServer, wanted: Abandonment | null): readonly Member[] {
   const startMs = raft.group(CONFIG_GROUP_ID)?.configuration.history?.startMs ?? 0;
-  return wanted !== null && startMs < wanted.startMs ? wanted.voters : [];
+  return wanted !== null && startMs < wanted.startMs ? wanted.keep : [];
 }
 
 /** Waits until the given addresses are stored and a leader accepts the abandonment, and then deletes the file. Never rejects. */

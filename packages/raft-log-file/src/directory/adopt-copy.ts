@@ -6,7 +6,7 @@ import { DirectoryLock } from "./directory-lock.ts";
 import { readStoredIdentity, type StoredIdentity, writeIdentity } from "./identity-file.ts";
 
 /** Exceeds the number of times the node can have started since the copy was taken. */
-const ADOPTED_STARTS = 1 << 16;
+export const ADOPTED_STARTS: number = 1 << 16;
 
 /** Returns whether a data directory is a copy. Read-only. Throws DT_LOG_IO if the path is not a data directory. */
 export async function isCopy(
