@@ -581,9 +581,13 @@ export class ClusterAdmin {
     const now = clusterStatus.groups.find((each) => each.groupId === groupId)?.leaderId;
     if (leaderId !== 0 && leaderId !== now) {
       await this.transfer(groupId, leaderId);
-      clusterStatus = await this.#require((after) =>
-        rowsById(after).get(groupId)?.leaderId === 0 ? pending(after, [groupId]) : null,
-      );
+      const isLed = (now: ClusterStatus): boolean => rowsById(now).get(groupId)?.leaderId !== 0;
+      clusterStatus = await this.until(isLed);
+      if (!isLed(clusterStatus)) {
+        // An unreachable node has its own error.
+        idsOfPresent(clusterStatus);
+        throw pending(clusterStatus, [groupId]);
+      }
     }
     return clusterStatus;
   }

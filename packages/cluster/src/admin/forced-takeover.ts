@@ -117,14 +117,14 @@ export async function takeOver(
   }
   const moveTo = async (members: readonly number[]): Promise<ClusterStatus> => {
     await admin.groups.change(groupId, { members, replicas });
-    const last = await admin.until((now) => hasVoters(rowIn(now), members));
-    if (!hasVoters(rowIn(last), members)) {
-      throw pending(last, [groupId]);
-    }
-    return last;
+    return admin.until((now) => hasVoters(rowIn(now), members));
   };
   // An abandoned node must not return with entries that the others never had.
   const clusterStatus = await moveTo([survivor.nodeId]);
+  if (!hasVoters(rowIn(clusterStatus), [survivor.nodeId])) {
+    throw pending(clusterStatus, [groupId]);
+  }
+  // The takeover has succeeded. The status shows whether the new replica is still catching up.
   const next = nextReplica(clusterStatus, plan);
   return next === null ? clusterStatus : moveTo([survivor.nodeId, next]);
 }

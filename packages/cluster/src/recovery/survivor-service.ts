@@ -1,6 +1,13 @@
 import { tryParseJson } from "@dt/codec/internal";
-import { asServiceError, RaftError } from "@dt/raft";
-import type { Configuration, Logger, Member, RaftClient, RaftServer } from "@dt/raft";
+import {
+  asServiceError,
+  RaftError,
+  type Configuration,
+  type Logger,
+  type Member,
+  type RaftClient,
+  type RaftServer,
+} from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { asyncHandler, ServiceError, Status, type PeerInfo, type RpcClient } from "@dt/rpc";
 import * as z from "zod";

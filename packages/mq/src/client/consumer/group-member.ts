@@ -336,9 +336,11 @@ export class GroupMember {
       part.historyTerm = part.committedTerm;
       return part;
     }
-    const offset = isLost
-      ? await findOffset(this.#channel, groupId, "earliest")
-      : (this.#startOffsets.get(groupId) ?? (await this.#findStart(groupId, target)));
+    // Only `latest` can skip a backlog. A time or an offset finds the same start again.
+    const offset =
+      isLost && typeof target === "string"
+        ? await findOffset(this.#channel, groupId, "earliest")
+        : (this.#startOffsets.get(groupId) ?? (await this.#findStart(groupId, target)));
     const part = new AssignedPartition(topic, partition, groupId, offset, metadata);
     if (this.#start.needsCommit) {
       this.#startOffsets.set(groupId, offset);
