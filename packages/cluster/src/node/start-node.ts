@@ -50,7 +50,7 @@ import { MemberWatch } from "../health/member-watch.ts";
 import { NodeHealth } from "../health/node-health.ts";
 import { canRebuild, isRepair } from "../health/repair-policy.ts";
 import { Scrubber } from "../health/scrubber.ts";
-import { GROUPS } from "../metadata/group-entry.ts";
+import { GROUPS, isDeletedPartition } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { BUILT_IN_KINDS, CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { finishResizes } from "../placement/finish-resizes.ts";
@@ -376,7 +376,9 @@ class NodeHost {
     const source = new LocalMetadata(group, stateMachine);
     this.#metadata = source;
     const locate = (groupId: number): readonly Member[] => source.locate(groupId);
-    addLocateCommand(raft.rpc.commands, locate);
+    addLocateCommand(raft.rpc.commands, (id) =>
+      isDeletedPartition(source.entries().get(id)?.entry) ? null : locate(id),
+    );
     const groupsLogger = node.loggerFor("groups");
     const shared = {
       guard,

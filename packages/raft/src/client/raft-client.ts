@@ -14,7 +14,7 @@ import {
   SNAPSHOT_COMMAND,
   STATUS_COMMAND,
 } from "../transport/wire/commands.ts";
-import { decodeMembers, encodeGroupId } from "../transport/handlers/locate.ts";
+import { decodeMembers, encodeGroupId, saysDeleted } from "../transport/handlers/locate.ts";
 import { decodeSessionKey, encodeSessionCall } from "../transport/handlers/session-commands.ts";
 import type { CallOptions } from "./call/call-options.ts";
 import { CallAbort } from "./call/call-abort.ts";
@@ -374,8 +374,8 @@ export class RaftClient {
     return !signal.aborted;
   }
 
-  /** Asks connected nodes where a group is hosted. Nodes of older versions do not support this request. */
-  async #locate(groupId: number): Promise<Endpoint[]> {
+  /** Asks connected nodes where a group is hosted; null if it was deleted. Nodes of older versions do not support this request. */
+  async #locate(groupId: number): Promise<Endpoint[] | null> {
     const results = await Promise.allSettled(
       this.#links
         .all()
@@ -384,7 +384,11 @@ export class RaftClient {
           client.call(LOCATE_COMMAND, 0, LOCATE_MS, encodeGroupId, groupId, decodeMembers),
         ),
     );
-    return results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+    const found = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+    const isDeleted = results.some(
+      (each) => each.status === "rejected" && saysDeleted(each.reason),
+    );
+    return isDeleted && found.length === 0 ? null : found;
   }
 
   /** Drops a node that is no longer a member. Such a node completes or rejects its pending calls promptly. */

@@ -122,6 +122,20 @@ export const SCENARIOS: Scenarios = {
     },
   ),
 
+  "a producer finds a recreated topic while a node is down": scripted(async (cluster) => {
+    const topics = new TopicAdmin(cluster.client());
+    const producer = new MqClient(cluster.client()).producer();
+    await topics.create({ name: topic });
+    await producer.send(topic, "old");
+    await cluster.node(3).kill();
+    await sleep(5000);
+    await topics.delete(topic);
+    await topics.create({ name: topic });
+    const startMs = Date.now();
+    assert.equal((await producer.send(topic, "new")).offset, 0);
+    assert.ok(Date.now() - startMs < 5000);
+  }),
+
   "groups that start at the end read their backlog after the loss of their coordinator": scripted(
     async (cluster) => {
       await new TopicAdmin(cluster.client()).create({ name: topic, replicas: 3 });

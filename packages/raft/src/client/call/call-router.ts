@@ -40,7 +40,7 @@ export interface NodeKnowledge {
   /** Returns the link names of the group's members, or null if they are unknown. */
   membersOf(groupId: number): ReadonlySet<string> | null;
   /** Asks the known nodes for the location of a group that they do not host. Never rejects. */
-  locate(groupId: number): Promise<readonly Endpoint[]>;
+  locate(groupId: number): Promise<readonly Endpoint[] | null>;
 }
 
 /** Routes each call to its group's leader, and decides whether to retry, redirect or fail a failed attempt. */

@@ -24,8 +24,8 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   onLeader(route: GroupRoute, link: Link): void;
   /** No leader was found, but these nodes host the group. */
   onMembers(route: GroupRoute, links: readonly Link[]): void;
-  /** Called when no reachable node serves the group. Resolves with the nodes that reportedly do. */
-  locate(groupId: number): Promise<readonly Endpoint[]>;
+  /** Called when no reachable node serves the group. Resolves with the nodes that reportedly do, or null if it was deleted. */
+  locate(groupId: number): Promise<readonly Endpoint[] | null>;
   /** The waiter's deadline has passed. */
   onExpired(waiter: LeaderWaiter): void;
   /** No node hosts the group. */
@@ -85,7 +85,7 @@ export class LeaderSearch {
           void this.#locateMeanwhile(route);
         }
       } else {
-        const endpoints = await this.#events.locate(route.groupId);
+        const endpoints = (await this.#events.locate(route.groupId)) ?? [];
         if (endpoints.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
           continue;
         }
@@ -106,11 +106,14 @@ export class LeaderSearch {
     route.isSearching = false;
   }
 
-  /** A known node that is down must not hide a group that has moved. The search does not wait, because that node may be silent. */
-  async #locateMeanwhile({ groupId }: GroupRoute): Promise<void> {
-    const endpoints = await this.#events.locate(groupId);
+  /** A known node that is down must not hide that a group has moved or was deleted. The search does not wait, because that node may be silent. */
+  async #locateMeanwhile(route: GroupRoute): Promise<void> {
+    const endpoints = await this.#events.locate(route.groupId);
     if (!this.#isClosed) {
-      endpoints.forEach((endpoint) => this.#events.onNode(endpoint));
+      endpoints?.forEach((endpoint) => this.#events.onNode(endpoint));
+      for (const call of endpoints === null ? route.takeWaiting() : []) {
+        this.#events.onNoGroup(call);
+      }
     }
   }
 

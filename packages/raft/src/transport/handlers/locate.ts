@@ -1,22 +1,32 @@
 import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
-import type { CommandTable } from "@dt/rpc";
+import { RpcError, ServiceError, Status, type CommandTable } from "@dt/rpc";
 import { MemberSet } from "../../gen/raft.ts";
 import type { Member } from "../../node/group-config.ts";
 import { LOCATE_COMMAND } from "../wire/commands.ts";
 
+const DELETED = "DT_RAFT_GROUP_NOT_FOUND";
+
 /**
  * Lets a node tell clients the location of groups that it does not host. `table` is the command
- * table of group 0. `find` returns a group's members, or none if the group is unknown. The request
- * is a u32 group id, and the response is a MemberSet.
+ * table of group 0. `find` returns a group's members, none if the group is unknown, or null if it is
+ * deleted for good. The request is a u32 group id, and the response is a MemberSet.
  */
 export function addLocateCommand(
   table: CommandTable,
-  find: (groupId: number) => readonly Member[],
+  find: (groupId: number) => readonly Member[] | null,
 ): void {
   table.on(LOCATE_COMMAND, (request, body, start, end) => {
     const groupId = end - start < 4 ? 0 : body.readUInt32BE(start);
-    request.reply(encodeMembers, find(groupId));
+    const members = find(groupId);
+    if (members === null) {
+      throw new ServiceError(Status.invalid, DELETED, `group ${groupId} was deleted`);
+    }
+    request.reply(encodeMembers, members);
   });
+}
+
+export function saysDeleted(error: unknown): boolean {
+  return error instanceof RpcError && error.remoteCode === DELETED;
 }
 
 export function encodeGroupId(writer: ByteWriter, groupId: number): void {
