@@ -90,7 +90,7 @@ describe("a group", () => {
     group.leave("c", "", () => {});
     expect(joined.get("c")?.error).toBe(ClassicError.unknownMember);
     group.end();
-    expect(joined.get("a")?.error).toBe(ClassicError.rebalancing);
+    expect(joined.get("a")?.error).toBe(ClassicError.notCoordinator);
     group = new ClassicGroup({ nowMs: () => nowMs, store: () => {} }, null);
     join("a");
     join("b");

@@ -34,6 +34,7 @@ export interface ClassicGeneration {
 /** Error codes of the Kafka protocol. */
 export const ClassicError = {
   none: 0,
+  notCoordinator: 16,
   illegalGeneration: 22,
   inconsistentProtocol: 23,
   unknownMember: 25,
@@ -322,10 +323,10 @@ export class ClassicGroup {
     }
   }
 
-  /** Called when leadership changes. Waiting members must rejoin. */
+  /** Called when leadership changes. Waiting members must rejoin. librdkafka reports `rebalancing` to the application if a join gets it. */
   end(): void {
     for (const id of this.#members.keys()) {
-      this.#rejectWaiting(id, ClassicError.rebalancing);
+      this.#rejectWaiting(id, ClassicError.rebalancing, ClassicError.notCoordinator);
     }
   }
 
@@ -410,13 +411,13 @@ export class ClassicGroup {
     }
   }
 
-  #rejectWaiting(id: string, error: ClassicError): void {
+  #rejectWaiting(id: string, error: ClassicError, joinError: ClassicError = error): void {
     const present = this.#members.get(id);
     if (present !== undefined) {
       const { join, sync } = present;
       present.join = null;
       present.sync = null;
-      join?.({ ...this.#rejection(error), memberId: id });
+      join?.({ ...this.#rejection(joinError), memberId: id });
       sync?.(this.#syncResponse(error, ""));
     }
   }
