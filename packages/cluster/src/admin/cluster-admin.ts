@@ -581,7 +581,7 @@ export class ClusterAdmin {
     const now = clusterStatus.groups.find((each) => each.groupId === groupId)?.leaderId;
     if (leaderId !== 0 && leaderId !== now) {
       await this.transfer(groupId, leaderId);
-      const isLed = (now: ClusterStatus): boolean => rowsById(now).get(groupId)?.leaderId !== 0;
+      const isLed = (after: ClusterStatus): boolean => rowsById(after).get(groupId)?.leaderId !== 0;
       clusterStatus = await this.until(isLed);
       if (!isLed(clusterStatus)) {
         // An unreachable node has its own error.

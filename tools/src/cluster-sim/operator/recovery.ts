@@ -48,7 +48,7 @@ export async function loseMachines(
     ({ hasWitness, leader }) => hasWitness && lost.length === 1 && leader?.machine === lost[0],
   );
   const followers = pair?.replicas.flatMap(({ machine }) =>
-    lost.includes(machine) ? [] : machine,
+    lost.includes(machine) || !pair.voters.includes(machine.nodeId) ? [] : machine,
   );
   const heal = inject(cluster, "partition", followers ?? lost);
   const samples = [{ timeMs: world.nowMs, replicas: replicasOn(machines) }];
