@@ -41,7 +41,8 @@ export class Scrubber {
         await pause((BUSY_SLOWDOWN - 1) * ms);
       }
     };
-    for (await pause(START_MS); ; await pause(PAUSE_MS)) {
+    // A function of its own, so that the pause keeps no deleted group in memory.
+    const pass = async (): Promise<void> => {
       let isFull = true;
       const ids = raft.groups().map(({ groupId }) => groupId);
       // A node that restarts before it completes a pass must not always check the same groups.
@@ -66,6 +67,9 @@ export class Scrubber {
         }
       }
       this.completedMs = isFull ? Date.now() : this.completedMs;
+    };
+    for (await pause(START_MS); ; await pause(PAUSE_MS)) {
+      await pass();
     }
   }
 }
