@@ -248,6 +248,7 @@ async function startInAnyOrder(
   random: SimRandom,
 ): Promise<void> {
   const { world, machines } = cluster;
+  const ids = lost.map(({ nodeId }) => nodeId);
   // Otherwise the lost machines may continue the old history until they meet the new one.
   if (lost.length === 0) {
     cluster.losses.end(world.nowMs);
@@ -265,5 +266,11 @@ async function startInAnyOrder(
   }
   machines.forEach((machine) => (machine.mayExitUntilMs = world.nowMs + 60_000));
   await world.sleep(10_000);
+  const running = await world.waitFor(60_000, () =>
+    replicasOn(lost).flatMap(({ nodeId, groupId }) =>
+      ids.includes(nodeId) ? `abandoned node ${nodeId} still runs group ${groupId}` : [],
+    ),
+  );
+  world.fail("convergence", ...running);
   await cluster.complete("cluster renew-witnesses");
 }
