@@ -72,11 +72,9 @@ async function runTests(
     "--reporter=json",
     `--outputFile.json=${report}`,
   ];
-  // From 715ebb5a, vitest knows a test by its source file.
-  const filters = files.flatMap((file) => [file, sourceOf(file)]);
   const vitest = spawn(
     process.execPath,
-    [join(ROOT, "node_modules", "vitest", "vitest.mjs"), "run", ...flags, ...filters],
+    [join(ROOT, "node_modules", "vitest", "vitest.mjs"), "run", ...flags, ...files],
     { cwd: directory, stdio: "inherit" },
   );
   const [code] = (await once(vitest, "exit")) as [number | null];
