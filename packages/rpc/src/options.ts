@@ -107,6 +107,8 @@ export interface ClientOptions extends ConnectionOptions {
   address: Address | string;
   /** The timeout for connecting and the handshake together, in milliseconds. At least 1. Default: 5000. */
   connectTimeoutMs?: number;
+  /** Ends an attempt early if the server takes this long to accept the socket, or then to send its first response. @internal */
+  firstResponseTimeoutMs?: number | undefined;
   /** The initial reconnect delay in milliseconds. At least 1. Each delay has 50% jitter. Default: 50. */
   reconnectMinMs?: number;
   /**
@@ -189,6 +191,7 @@ const RULES: Rules = {
   maxConnections: is.integer(1, MAX_COUNT),
   maxHandshakes: is.integer(1, MAX_COUNT),
   connectTimeoutMs: is.integer(1, MAX_MS),
+  firstResponseTimeoutMs: is.integer(1, MAX_MS),
   reconnectMinMs: is.integer(1, MAX_MS),
   reconnectMaxMs: is.integer(1, MAX_MS),
   identity: is.object,
@@ -253,6 +256,7 @@ export function resolveClientOptions(input: ClientOptions): ResolvedClientOption
     connectTimeoutMs,
     reconnectMinMs,
     reconnectMaxMs,
+    firstResponseTimeoutMs: undefined,
     address: { path: "" },
     lookup: null,
   };

@@ -28,7 +28,7 @@ export interface WriteOptions extends ConnectOptions {
 }
 
 const DEFAULT_TIMEOUT_MS = 10_000;
-const CONNECT_TIMEOUT_MS = 2000;
+const FIRST_RESPONSE_MS = 2000;
 const HANDSHAKE_TIMEOUT_MS = 5000;
 /** How long a status command waits to learn why no node responded. */
 const EXPLAIN_MS = 500;
@@ -89,7 +89,8 @@ export async function withClient<T>(
   const endpoints = resolveEndpoints(options.endpoints, context.terminal);
   const security = new RenewedSecurity(options, context.terminal);
   const rpc = {
-    connectTimeoutMs: Math.min(options.timeout, CONNECT_TIMEOUT_MS),
+    firstResponseTimeoutMs: FIRST_RESPONSE_MS,
+    connectTimeoutMs: Math.min(options.timeout, HANDSHAKE_TIMEOUT_MS),
     handshakeTimeoutMs: Math.min(options.timeout, HANDSHAKE_TIMEOUT_MS),
     reconnectMaxMs: RECONNECT_MAX_MS,
     ...security.options,

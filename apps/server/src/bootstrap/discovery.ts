@@ -83,7 +83,7 @@ export async function isBootstrapping(
       ...security.clientOptions,
       address: { host, port },
       identity: { clusterId },
-      connectTimeoutMs: CALL_MS,
+      firstResponseTimeoutMs: CALL_MS,
       reconnectMaxMs: PAUSE_MS,
     });
   const clients = others.map(clientOf);

@@ -19,7 +19,8 @@ import { SnapshotFile } from "./snapshot-file.ts";
 import { saveStopped } from "./stopped-cluster.ts";
 import type { WantedGroups } from "./wanted-groups.ts";
 
-const CONNECT_TIMEOUT_MS = 2000;
+const CONNECT_TIMEOUT_MS = 5000;
+const FIRST_RESPONSE_MS = 2000;
 const RECONNECT_MAX_MS = 250;
 const TIMEOUT_MS = 10_000;
 
@@ -80,7 +81,12 @@ export async function saveBackup(file: string, options: SaveOptions): Promise<Sa
   const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, timeoutMs);
   await using client = new RaftClient({
     endpoints,
-    rpc: { reconnectMaxMs: RECONNECT_MAX_MS, ...rpc, connectTimeoutMs },
+    rpc: {
+      reconnectMaxMs: RECONNECT_MAX_MS,
+      firstResponseTimeoutMs: FIRST_RESPONSE_MS,
+      ...rpc,
+      connectTimeoutMs,
+    },
     timeoutMs,
   });
   const saved = await write((writer) =>

@@ -74,9 +74,11 @@ import { ageCapabilities, HistoryFence } from "./handshake/history-fence.ts";
 /** The cache of entries gets at most this much beside the clients' memory budget. */
 const CACHE_SHARE = 1 / 8;
 
+/** A silent member is dialed again after this time. One that responds gets the whole connect timeout for TLS and the login. */
+const FIRST_RESPONSE_MS = 1000;
+
 /** Connection defaults that bound the time to detect a lost member and to reconnect. */
 const MEMBER_LINK = {
-  connectTimeoutMs: 1000,
   reconnectMinMs: 50,
   reconnectMaxMs: 500,
   pingIntervalMs: 1000,
@@ -152,7 +154,8 @@ export class RaftServer {
     const capabilities = [...storeCapabilities(stores), ...BUILD_CAPABILITIES];
     const ownMember = members.find((member) => member.nodeId === nodeId);
     const { host, port } = config.advertise ?? ownMember ?? config.listen ?? { host: "", port: 0 };
-    const rpc = { ...MEMBER_LINK, ...definedFields(config.rpcClient) };
+    const firstResponseTimeoutMs = config.rpcClient?.connectTimeoutMs ?? FIRST_RESPONSE_MS;
+    const rpc = { ...MEMBER_LINK, firstResponseTimeoutMs, ...definedFields(config.rpcClient) };
     const fence = new HistoryFence({
       onLaterHistory: (startMs, kept) => this.transport.reconnectOutside(startMs, kept),
       onAbandoned: (error) => config.cluster?.onAbandoned(error),

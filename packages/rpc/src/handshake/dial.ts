@@ -31,12 +31,23 @@ export class Dial {
   /** Null if the socket could not be created. */
   readonly #socket: Socket | null;
   readonly #timer: NodeJS.Timeout;
+  readonly #responseTimer: NodeJS.Timeout | undefined;
   #error: RpcError | null = null;
 
   constructor(deps: DialDeps) {
     this.#deps = deps;
-    this.#timer = setTimeout(this.#onTimeout, deps.options.connectTimeoutMs);
+    const { connectTimeoutMs, firstResponseTimeoutMs: responseMs } = deps.options;
+    this.#timer = setTimeout(() => this.#onTimeout(connectTimeoutMs), connectTimeoutMs);
     this.#socket = this.#open();
+    if (responseMs !== undefined) {
+      // A tunnel has already read the handshake of its gateway.
+      const before = this.#socket?.bytesRead;
+      const check = (): unknown =>
+        this.#socket?.bytesRead === before && this.#onTimeout(responseMs);
+      this.#responseTimer = setTimeout(check, responseMs);
+      this.#socket?.once("connect", () => this.#responseTimer?.refresh());
+      this.#socket?.once("secureConnect", () => clearTimeout(this.#responseTimer));
+    }
   }
 
   #open(): Socket | null {
@@ -68,15 +79,11 @@ export class Dial {
     this.#socket?.destroy();
   }
 
-  readonly #onTimeout = (): void => {
-    const { address, connectTimeoutMs } = this.#deps.options;
-    this.#error = new RpcError({
-      code: "DT_RPC_CONNECT_TIMEOUT",
-      address: describeAddress(address),
-      timeoutMs: connectTimeoutMs,
-    });
+  #onTimeout(timeoutMs: number): void {
+    const address = describeAddress(this.#deps.options.address);
+    this.#error = new RpcError({ code: "DT_RPC_CONNECT_TIMEOUT", address, timeoutMs });
     this.#socket?.destroy();
-  };
+  }
 
   readonly #onError = (error: Error): void => {
     const address = describeAddress(this.#deps.options.address);
@@ -85,7 +92,6 @@ export class Dial {
   };
 
   readonly #onClose = (): void => {
-    clearTimeout(this.#timer);
     this.#fail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
   };
 
@@ -100,12 +106,10 @@ export class Dial {
       onHandshake,
       onDone: (peer) => {
         clearTimeout(this.#timer);
+        clearTimeout(this.#responseTimer);
         this.#deps.onDone(socket, peer);
       },
-      onFailed: (error) => {
-        clearTimeout(this.#timer);
-        this.#fail(this.#withoutConnection(error, socket));
-      },
+      onFailed: (error) => this.#fail(this.#withoutConnection(error, socket)),
     }).listen();
   }
 
@@ -132,6 +136,8 @@ export class Dial {
 
   /** A local abort or timeout takes precedence over the socket error that it causes. */
   #fail(error: RpcError): void {
+    clearTimeout(this.#timer);
+    clearTimeout(this.#responseTimer);
     this.#deps.onFailed(this.#error ?? error);
   }
 }

@@ -61,8 +61,8 @@ export interface MemberLink {
 export interface LinkEvents {
   /** The connection to the node has ended. */
   onLost(peer: NodeId): void;
-  /** An attempt to connect to the node has failed with this system error. */
-  onRefused?(peer: NodeId, errno: string): void;
+  /** An attempt to connect to the node has failed without a timeout or a rejection. A proxy may have accepted and closed it. */
+  onRefused?(peer: NodeId): void;
   /** The node rejected a message because it does not currently host the group. */
   onGroupMissing(peer: NodeId, groupId: number): void;
 }
@@ -413,7 +413,7 @@ export class MemberLinks {
     });
     client.onAttemptFailed(({ fault }) => {
       if (fault.code === "DT_RPC_CONNECT") {
-        this.#events.onRefused?.(peer, fault.errno);
+        this.#events.onRefused?.(peer);
       }
       this.#isCopy ||=
         fault.code === "DT_RPC_REFUSED" && fault.remoteCode === "DT_RAFT_WRONG_STORE";

@@ -126,7 +126,7 @@ export class RpcTransport implements RaftTransport {
     this.#logger = logger;
     this.#links = new MemberLinks(config, logger, {
       onLost: (peer) => this.#onLost(peer),
-      onRefused: (peer, errno) => this.#onRefused(peer, errno),
+      onRefused: (peer) => this.#onRefused(peer),
       onGroupMissing: (peer, groupId) => this.#receivers.get(groupId)?.onUnreachable(peer),
     });
     server.commands.on(MEMBER_ADDRESS_COMMAND, (request, body, start, end) =>
@@ -425,12 +425,10 @@ export class RpcTransport implements RaftTransport {
   }
 
   /** A node behind a restarting proxy also refuses connections, but keeps those that it has opened. */
-  #onRefused(peer: NodeId, errno: string): void {
-    const isDown =
-      errno === "ECONNREFUSED" &&
-      ![...this.#server.connections].some(
-        ({ peer: { nodeId, role } }) => nodeId === peer && role === MEMBER_ROLE,
-      );
+  #onRefused(peer: NodeId): void {
+    const isDown = ![...this.#server.connections].some(
+      ({ peer: { nodeId, role } }) => nodeId === peer && role === MEMBER_ROLE,
+    );
     for (const receiver of this.#receivers.values()) {
       receiver.onRefused?.(peer);
       if (isDown) {
