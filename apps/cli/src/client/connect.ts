@@ -36,7 +36,7 @@ const EXPLAIN_MS = 500;
 const RECONNECT_MAX_MS = 250;
 /** Bounds for the status check after a failure, which otherwise gets the command's remaining time. */
 const VIEW_TIMEOUT_MS = 1000;
-const MIN_VIEW_MS = 250;
+const MIN_VIEW_MS = 500;
 /** Connections that are still closing after this time close when the process exits. */
 const CLOSE_TIMEOUT_MS = 250;
 

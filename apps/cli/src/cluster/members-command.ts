@@ -265,7 +265,7 @@ const ADVICE_ON_UNKNOWN =
   "the change may have been applied, partly or fully: check dt cluster members, then rerun the command to resume";
 
 /** Minimum time for fetching the members after a change, even if the command's timeout has expired. */
-const STATUS_TIMEOUT_MS = 250;
+const STATUS_TIMEOUT_MS = 500;
 
 /** A running node responds within this time. */
 const RESPONSE_TIMEOUT_MS = 2000;

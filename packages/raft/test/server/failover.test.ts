@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { createServer, type AddressInfo } from "node:net";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { MemoryLog, RaftServer, type RaftServerConfig } from "../../src/index.ts";
@@ -65,6 +67,17 @@ test("the groups of a crashed node elect leaders on both other nodes without a t
   const { leaders, crash } = await start();
   await crash();
   await expect.poll(leaders).toEqual([3, 2, 3, 2, 3, 2]);
+});
+
+test("they do so behind a proxy that accepts connections and then closes them", async () => {
+  const { servers, relays, leaders } = await start();
+  const closing = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  onTestFinished(() => void closing.close());
+  await once(closing, "listening");
+  await servers[0]!.transport.close();
+  relays[0]!.target = { host: "127.0.0.1", port: (closing.address() as AddressInfo).port };
+  relays[0]!.reset();
+  await expect.poll(() => leaders().every((id) => id > 1)).toBe(true);
 });
 
 test("they elect the node of the higher priority", async () => {

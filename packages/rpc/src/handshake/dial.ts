@@ -9,6 +9,7 @@ import { ignore } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { ClientHandshake } from "./client-handshake.ts";
 import { describeAddress, type ResolvedClientOptions } from "../options.ts";
+import { sharedLookup } from "../socket/shared-lookup.ts";
 import { connectError, tlsConnectError, tlsError } from "../socket/socket-error.ts";
 import type { AsyncOnHandshake } from "./handshake.ts";
 import type { PeerInfo } from "./peer.ts";
@@ -144,7 +145,7 @@ export class Dial {
 
 function openSocket({ options, secureContext, tunnel }: DialDeps): Socket {
   const { address, lookup, tls } = options;
-  const target = lookup === null ? address : { ...address, lookup };
+  const target = { ...address, lookup: lookup ?? sharedLookup };
   if (secureContext === null) {
     return tunnel ?? connectSocket({ ...target, noDelay: true });
   }

@@ -1,8 +1,9 @@
-import dns, { type LookupAddress, type LookupOptions } from "node:dns";
+import type { LookupAddress, LookupOptions } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
 import { asError, ignore } from "@dt/codec/internal";
 import type { CloseOptions } from "../api.ts";
 import type { RpcClient } from "../client.ts";
+import { sharedLookup } from "../socket/shared-lookup.ts";
 import type { PoolEndpoint } from "./pool-endpoint.ts";
 
 /** Calls in flight get this long when their server has left DNS. A server waits no longer after a goaway. */
@@ -76,7 +77,7 @@ export class ResolvedHost {
       }
     };
     try {
-      (lookup ?? (dns.lookup as LookupFunction))(host, { ...options, all: true }, onResolved);
+      (lookup ?? sharedLookup)(host, { ...options, all: true }, onResolved);
     } catch (error) {
       process.nextTick(onResolved, asError(error), []);
     }

@@ -5,7 +5,7 @@ import { deadlineOf, mayMove, timeUntil, triesOf } from "./failover.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
-import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
+import { hasToWait, waitForConnection, waitForSuccessor } from "./wait-for-connection.ts";
 import type { ByteWriter } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
@@ -28,8 +28,9 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   readonly #deadlineMs: number;
   #connection: Connection;
   #health: CallHealth | undefined;
-  /** The number of other servers that may still be tried. 0 once a response has arrived. */
+  /** The number of other servers that may still be tried. */
   #triesLeft: number;
+  #hasResponse = false;
   /** The request, unless requests are streamed from `#source`. */
   #request: TypedMessage | null = null;
   #source: AsyncIterator<unknown> | null = null;
@@ -108,12 +109,14 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   }
 
   /** Opens the stream on the next server. Never rejects. */
-  async #move(): Promise<void> {
+  async #move(rejection: RpcError): Promise<void> {
     const channel = this.#channel;
     try {
-      if (hasToWait(channel, this.#options.waitForConnection ?? this.#method.waitForConnection)) {
-        this.#waiting = new AbortController();
-        const options = { ...this.#options, signal: this.#waiting.signal };
+      this.#waiting = new AbortController();
+      const options = { ...this.#options, signal: this.#waiting.signal };
+      if (this.#triesLeft < 0) {
+        await waitForSuccessor(channel, rejection, this.#deadlineMs, options);
+      } else if (hasToWait(channel, this.#waits)) {
         await waitForConnection(channel, timeUntil(this.#deadlineMs), options);
       }
       if (!this.#isOver) {
@@ -123,6 +126,10 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     } catch (error) {
       this.#fail(error);
     }
+  }
+
+  get #waits(): boolean {
+    return this.#options.waitForConnection ?? this.#method.waitForConnection;
   }
 
   get commandName(): string | null {
@@ -138,7 +145,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   }
 
   onMessage(body: Buffer, start: number, end: number): void {
-    this.#triesLeft = 0;
+    this.#hasResponse = true;
     this.responses.push(decodeTyped(this.#method.responseType, body, start, end), end - start);
   }
 
@@ -170,11 +177,12 @@ export class StreamCall implements StreamConsumer, CallCompletion {
       this.#health?.onFail(error);
     }
     // A message that was exchanged cannot be repeated on another server.
-    const isUnused = this.#triesLeft > 0 && this.#pump?.hasSent !== true;
-    if (isUnused && mayMove(error, this.#deadlineMs)) {
+    const isUnused = !this.#hasResponse && this.#pump?.hasSent !== true;
+    const hasOther = this.#triesLeft > 0 || (this.#waits && !this.#connection.isOpen);
+    if (isUnused && hasOther && mayMove(error, this.#deadlineMs)) {
       this.#triesLeft--;
       this.#stream = null;
-      void this.#move();
+      void this.#move(error);
     } else {
       this.#fail(error);
     }

@@ -1,6 +1,6 @@
 import { CallSignals, connectionOf, POOLED, type Channel } from "./channel.ts";
 import { deadlineOf, mayMove, timeUntil, triesOf } from "./failover.ts";
-import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
+import { hasToWait, waitForConnection, waitForSuccessor } from "./wait-for-connection.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
@@ -30,7 +30,8 @@ export function callUnary(
   tries?: number,
 ): Promise<unknown> {
   const timeoutMs = options.timeoutMs ?? method.timeoutMs;
-  if (hasToWait(channel, options.waitForConnection ?? method.waitForConnection)) {
+  const waits = options.waitForConnection ?? method.waitForConnection;
+  if (hasToWait(channel, waits)) {
     return waitForConnection(channel, timeoutMs, options).then((left) =>
       callUnary(method, channel, request, left, tries),
     );
@@ -39,7 +40,7 @@ export function callUnary(
     const connection = connectionOf(channel);
     const health = POOLED.get(connection);
     const triesLeft = (tries ?? triesOf(channel)) - 1;
-    const deadlineMs = triesLeft > 0 ? deadlineOf(timeoutMs) : 0;
+    const deadlineMs = triesLeft > 0 || waits ? deadlineOf(timeoutMs) : 0;
     let call = 0;
     const hasSignals = options.signal !== undefined || options.parent !== undefined;
     const signals = hasSignals
@@ -57,9 +58,15 @@ export function callUnary(
       onFail(error: RpcError) {
         signals?.forget();
         health?.onFail(error);
-        if (triesLeft > 0 && mayMove(error, deadlineMs)) {
+        const retry = (): Promise<unknown> => {
           const left = { ...options, timeoutMs: timeUntil(deadlineMs) };
-          resolve(callUnary(method, channel, request, left, triesLeft));
+          return callUnary(method, channel, request, left, triesLeft);
+        };
+        if (triesLeft > 0 && mayMove(error, deadlineMs)) {
+          resolve(retry());
+        } else if (waits && !connection.isOpen && mayMove(error, deadlineMs)) {
+          const rejection = withMethod(error, method.name);
+          resolve(waitForSuccessor(channel, rejection, deadlineMs, options).then(retry));
         } else {
           reject(withMethod(error, method.name));
         }

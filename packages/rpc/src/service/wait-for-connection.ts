@@ -1,9 +1,14 @@
+import { ignore } from "@dt/codec/internal";
 import { timeWithin } from "../outgoing/call-parent.ts";
 import { RpcError } from "../errors.ts";
 import { ServiceContext } from "./service-context.ts";
 import type { ConnectOptions } from "../connection/connect-waiters.ts";
-import type { Channel } from "./channel.ts";
+import { CallSignals, type Channel } from "./channel.ts";
+import { timeUntil } from "./failover.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
+
+/** Enough to connect with TLS and a login at a round trip of 300 ms. */
+const SUCCESSOR_MS = 2000;
 
 /** A client or a pool, as opposed to a single connection. */
 interface Connecting {
@@ -50,6 +55,34 @@ export async function waitForConnection<O extends MethodCallOptions>(
     } catch (cause) {
       throw cause instanceof RpcError ? asOfCall(cause, timeoutMs) : cause;
     }
+  }
+}
+
+/**
+ * Waits for the next connection attempt, because another server may have taken over the address of one that has stopped.
+ * Rejects with `rejection`, the call's own error, if that attempt fails. `deadlineMs` is the result of `deadlineOf`.
+ */
+export async function waitForSuccessor(
+  channel: Channel,
+  rejection: RpcError,
+  deadlineMs: number,
+  options: MethodCallOptions,
+): Promise<void> {
+  const limitMs = Math.min(SUCCESSOR_MS, timeUntil(deadlineMs) || Infinity);
+  const leftMs = options.parent === undefined ? limitMs : timeWithin(options.parent, limitMs);
+  const waiting = new AbortController();
+  const timer = setTimeout(() => waiting.abort(), Math.max(leftMs, 0));
+  const signals = new CallSignals(options, () => waiting.abort());
+  signals.listen();
+  if (hasToWait(channel, true)) {
+    // The client logs a failed attempt.
+    await channel.connect({ signal: waiting.signal }).catch(ignore);
+  }
+  clearTimeout(timer);
+  signals.forget();
+  signals.check();
+  if (!("connect" in channel && isConnected(channel))) {
+    throw rejection;
   }
 }
 

@@ -66,13 +66,16 @@ export const FAULTS = {
     );
   },
   "slow-link": (victims, { world: { network } }, random) =>
-    network.impair(between(victims, network.hosts), { delayMs: random.pick([20, 75]) }),
+    network.impair(between(victims, network.hosts), { delayMs: random.pick([20, 75, 150]) }),
   "limited-link": (victims, { world, machines }, random) =>
     world.network.impair(between(victims, machines), { bytesPerMs: random.pick([100, 1000]) }),
   mtu: (victims, { world, machines }) =>
     world.network.impair(between(victims, machines), { maxPacketBytes: 1400 }),
   "slow-name": onEach((victim, random) =>
-    all(change(victim, "lookup", { delayMs: random.pick([50, 300]) }), resetConnections(victim)),
+    all(
+      change(victim, "lookup", { delayMs: random.pick([50, 300, 1500]) }),
+      resetConnections(victim),
+    ),
   ),
   /** A stopped container, whose name either is unknown or times out. */
   "dead-name": onEach((victim, random) =>

@@ -6,7 +6,7 @@ import { running } from "../runtime/context.ts";
 import { CRYPTO, onThreadPool } from "./crypto.ts";
 import { FS, FS_PROMISES } from "./files.ts";
 import { PROCESS } from "./globals.ts";
-import { lookup } from "./names.ts";
+import { lookup, Resolver } from "./names.ts";
 import { NET } from "./sockets.ts";
 import { PERFORMANCE, TIMER_PROMISES, TIMERS } from "./time.ts";
 
@@ -28,7 +28,7 @@ class Worker extends EventEmitter {
 
 const MODELS: Readonly<Record<string, object>> = {
   crypto: CRYPTO,
-  dns: { lookup },
+  dns: { lookup, Resolver },
   fs: FS,
   "fs/promises": FS_PROMISES,
   net: NET,

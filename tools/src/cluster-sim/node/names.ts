@@ -29,3 +29,22 @@ export const lookup: LookupFunction = (name, options, done) => {
     begin();
   }
 };
+
+/** `dns.Resolver`. A query needs no thread. */
+export class Resolver {
+  readonly #timeoutMs: number;
+
+  constructor({ timeout }: { readonly timeout: number }) {
+    this.#timeoutMs = timeout;
+  }
+
+  resolve4(name: string, done: (error: Error | null) => void): void {
+    const process = current();
+    const host = process.world.network.hosts.find((each) => each.name === name);
+    const { delayMs, error } = host?.lookup ?? { delayMs: 0, error: "ENOTFOUND" };
+    const code = delayMs > this.#timeoutMs ? "ETIMEOUT" : error;
+    process.after(Math.min(delayMs, this.#timeoutMs), () =>
+      done(code === undefined ? null : systemError(code, name)),
+    );
+  }
+}

@@ -1,0 +1,79 @@
+// Node runs two lookups at a time, and cannot cancel one. Two names that time out would block all others, including the
+// application's. Lookups therefore take turns on one thread. Only a name that is known to resolve promptly may use the second.
+import dns, { type LookupOptions } from "node:dns";
+import { readFile } from "node:fs/promises";
+import type { LookupFunction } from "node:net";
+import { asError, errorCodeOf, ignore } from "@dt/codec/internal";
+
+/** A lookup that has waited this long for its turn checks whether it may skip the queue. */
+const QUEUE_MS = 100;
+/** After this time, callers get the last good address while the lookup continues. */
+const SLOW_MS = 500;
+const PROBE_MS = 2000;
+const MAX_NAMES = 4096;
+
+type Result = Parameters<Parameters<LookupFunction>[2]>;
+
+interface Name {
+  pending: Promise<Result> | null;
+  lastGood: Result | null;
+  hasFailedSlowly: boolean;
+}
+
+const names = new Map<string, Name>();
+/** Resolves when all lookups that were requested so far have ended. */
+let queue: Promise<void> | undefined;
+
+/** Like `dns.lookup`, but concurrent callers share one lookup, and get the last good address if the resolver is slow or unavailable. */
+export const sharedLookup: LookupFunction = (host, options, done) => {
+  const key = JSON.stringify([host, options]);
+  const name = names.get(key) ?? { pending: null, lastGood: null, hasFailedSlowly: false };
+  names.delete(key);
+  names.set(key, name);
+  if (names.size > MAX_NAMES) {
+    names.delete(names.keys().next().value as string);
+  }
+  name.pending ??= new Promise((resolve) => {
+    const timer = setTimeout(() => name.lastGood && resolve(name.lastGood), SLOW_MS);
+    const ended = lookUpInTurn(host, options, name).then((result) => {
+      clearTimeout(timer);
+      name.pending = null;
+      return resolve(name.lastGood ?? result);
+    });
+    queue = Promise.all([queue, ended]).then(ignore);
+  });
+  void name.pending.then((result) => process.nextTick(done, ...result));
+};
+
+async function lookUpInTurn(host: string, options: LookupOptions, name: Name): Promise<Result> {
+  await new Promise<void>((start) => {
+    const timer = setTimeout(() => whenPrompt(host, name, start), QUEUE_MS);
+    void Promise.resolve(queue).then(() => start(clearTimeout(timer)));
+  });
+  const startMs = performance.now();
+  const result = await new Promise<Result>((resolve) => {
+    (dns.lookup as LookupFunction)(host, options, (...given) => resolve(given));
+  }).catch((error: unknown): Result => [asError(error), []]);
+  const [error] = result;
+  name.hasFailedSlowly = Boolean(error) && performance.now() - startMs > SLOW_MS;
+  // The address of a deleted name may belong to another server by now.
+  if (!error || errorCodeOf(error) === "ENOTFOUND") {
+    name.lastGood = error ? null : result;
+  }
+  return result;
+}
+
+/** Calls `start` if the hosts file or a name server responds for the name. A direct query needs no thread. */
+function whenPrompt(host: string, { hasFailedSlowly }: Name, start: () => void): void {
+  const query = (): void =>
+    new dns.Resolver({ timeout: PROBE_MS, tries: 1 }).resolve4(host, (error) => {
+      // The query ignores search domains, so the lookup may find a name that is unknown here.
+      if (error === null || (error.code !== "ETIMEOUT" && !hasFailedSlowly)) {
+        start();
+      }
+    });
+  // If the query cannot start, the lookup waits for its turn and reports its own error.
+  readFile("/etc/hosts", "utf8")
+    .then((text) => (text.split(/\s+|#.*/u).includes(host) ? start() : query()), query)
+    .catch(ignore);
+}

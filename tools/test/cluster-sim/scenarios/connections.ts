@@ -1,0 +1,112 @@
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { RpcClient } from "@dt/rpc";
+import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
+import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
+import { lookup } from "../../../src/cluster-sim/node/names.ts";
+import { addNode, install, removeNode } from "../../../src/cluster-sim/operator/nodes.ts";
+import type { World } from "../../../src/cluster-sim/runtime/world.ts";
+import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
+import { inProcess, scripted, ScriptedCluster, type ScriptedNode } from "../scripted-cluster.ts";
+
+const DEAD = { delayMs: 10_000, error: "EAI_AGAIN" };
+
+function clientOf({ host, port }: ScriptedNode): RpcClient {
+  return new RpcClient({ address: { host, port } });
+}
+
+async function connectOnce(node: ScriptedNode): Promise<void> {
+  await using client = clientOf(node);
+  await client.connect({ signal: AbortSignal.timeout(1000) });
+}
+
+/** TLS is not simulated. A round trip of 400 ms gives the login as much time as both take at 300 ms. */
+async function operateAtDistance(world: World, hasPods: boolean): Promise<void> {
+  world.network.impair(() => true, { delayMs: 200 });
+  const raft = { electionTimeoutMinMs: 3000, electionTimeoutMaxMs: 6000, heartbeatMs: 600 };
+  const layout = { ...PLAIN_LAYOUT, hasPods, isSecured: true, settings: { raft } };
+  const cluster = new ScriptedCluster(world, layout);
+  await install(cluster, world.random("install"));
+  await addNode(cluster, false);
+  for (const line of [
+    "kv put key value --exactly-once",
+    "mq topic create orders --partitions 2",
+    "mq produce orders first",
+    "mq consume orders",
+    "cluster status",
+    "cluster groups",
+    "cluster balance",
+    "backup save /backup",
+  ]) {
+    assert.partialDeepStrictEqual(await cluster.dt(line), { code: 0 });
+  }
+  await removeNode(cluster, cluster.node(4).machine);
+}
+
+export const SCENARIOS: Scenarios = {
+  "distant nodes with logins form a cluster, and a distant operator runs it": (world) =>
+    operateAtDistance(world, false),
+
+  "distant pods with logins bootstrap and join": (world) => operateAtDistance(world, true),
+
+  "two dead names do not delay a node that restarts": scripted(
+    async (cluster) => {
+      for (const node of cluster.nodes.slice(0, 2)) {
+        node.machine.lookup = DEAD;
+        await node.kill();
+      }
+      await sleep(12_000);
+      await cluster.node(3).kill();
+      await cluster.node(3).start();
+      assert.partialDeepStrictEqual(await cluster.run("kv put key value --timeout 7000"), {
+        code: 0,
+      });
+    },
+    { nodes: 5 },
+  ),
+
+  "two dead names delay neither other connections nor the application's lookups": scripted(
+    async (cluster) => {
+      for (const node of cluster.nodes.slice(0, 2)) {
+        node.machine.lookup = DEAD;
+        void assert.rejects(clientOf(node).connect());
+      }
+      for (let round = 0; round < 30; round++) {
+        await connectOnce(cluster.node(3));
+        const startMs = performance.now();
+        await new Promise((resolve) => void lookup(cluster.node(3).host, {}, resolve));
+        assert.ok(performance.now() - startMs < 200);
+        await sleep(1000);
+      }
+    },
+  ),
+
+  "a client keeps the last address while the resolver fails, until the name is deleted": scripted(
+    async (cluster) => {
+      const node = cluster.node(1);
+      await connectOnce(node);
+      for (const delayMs of [0, DEAD.delayMs]) {
+        node.machine.lookup = { ...DEAD, delayMs };
+        await connectOnce(node);
+      }
+      await sleep(DEAD.delayMs);
+      node.machine.lookup = { delayMs: 0, error: "ENOTFOUND" };
+      await assert.rejects(connectOnce(node), { code: "DT_RPC_CONNECT" });
+    },
+    { nodes: 1 },
+  ),
+
+  "members connect although each lookup outlasts a connection attempt": scripted(
+    async (cluster) => {
+      for (const node of cluster.nodes) {
+        node.machine.lookup = { delayMs: 3000 };
+        await node.kill();
+      }
+      await Promise.all(cluster.nodes.map((node) => node.start()));
+      await inProcess(settle(cluster));
+      assert.partialDeepStrictEqual(await cluster.run("kv put key value --timeout 30000"), {
+        code: 0,
+      });
+    },
+  ),
+};
