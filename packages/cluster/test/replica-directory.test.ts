@@ -97,13 +97,17 @@ test("a replica that failed, or could not start, is stopped before the next one 
   expect(events).toEqual(["started", "failed", "started", "failed", "started"]);
 });
 
-test("the backoff doubles for a replica that starts and then fails at the same entry", async () => {
+test("the backoff doubles for a replica that starts and then fails to apply", async () => {
   const { counters, watched, start } = await watchedCluster();
   const startsMs: number[] = [];
   const failing: GroupKind = (...args) => {
     const parts = watched(...args);
     startsMs.push(performance.now());
-    counters.at(-1)!.failure = counters.length < 4 ? new Error("a fault") : null;
+    const [count, counter] = [counters.length, counters.at(-1)!];
+    // The first replica fails at an earlier entry than the next two.
+    const get = () =>
+      count === 1 || (count < 4 && counter.value > 0) ? new Error("a fault") : null;
+    Object.defineProperty(counter, "failure", { get });
     return parts;
   };
   const app = await start({ watched: failing });

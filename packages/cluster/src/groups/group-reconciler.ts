@@ -31,6 +31,11 @@ interface Failure {
 /** The maximum backoff. */
 const MAX_PAUSE_MS = 60_000;
 
+/** A failed apply can name the last entry of its batch, and each election adds an entry. */
+function kindOf(error: Error): string {
+  return "code" in error && error.code === "DT_RAFT_APPLY_FAILED" ? error.code : error.message;
+}
+
 /** The state of one group on this node. The group is in the cluster metadata, on disk, or both. */
 class ReconciledGroup {
   readonly groupId: number;
@@ -63,7 +68,9 @@ class ReconciledGroup {
     const nowMs = performance.now();
     const last = this.#lastFailure;
     const hasRecurred =
-      last?.error.message === error.message && nowMs < last.retryAtMs + MAX_PAUSE_MS;
+      last !== null &&
+      kindOf(last.error) === kindOf(error) &&
+      nowMs < last.retryAtMs + MAX_PAUSE_MS;
     const previous = hasRecurred ? last : this.failure;
     const count = previous?.revision === revision ? previous.count + 1 : 1;
     const pauseMs = Math.min(MAX_PAUSE_MS, retryMs * 2 ** (count - 1));
