@@ -4,7 +4,7 @@ import type { ReportedGroup } from "../gen/groups.ts";
 import type { GroupAdmin } from "../metadata/group-admin.ts";
 import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
 import { Spread } from "../placement/spread.ts";
-import { isWitnessLost } from "../recovery/recovery-rule.ts";
+import { planGroup, type GroupDecision } from "../recovery/group-planner.ts";
 import { retryUntil } from "../retry-until.ts";
 import { labelsByNode } from "../zones/labels.ts";
 import { pending } from "./admin-errors.ts";
@@ -81,7 +81,7 @@ export async function planTakeOver(
   return {
     groupId,
     survivor: memberOf(survivor),
-    givenUp: group.voters.filter((id) => id !== survivor.nodeId),
+    givenUp: decide(survivor, group.voters, own).gone,
     last: { index: lastIndex, stampMs: lastStampMs },
     missing: Math.max(0, heardCommitIndex - lastIndex),
   };
@@ -102,7 +102,8 @@ export async function takeOver(
   // With the vote of the witness, the survivor is a majority and needs no new history.
   await retryUntil(() => replicaOn(raft, survivor, groupId, timeoutMs), {
     timeoutMs,
-    isDone: (own) => own?.leaderId !== 0 || isWitnessLost(own.witnessFault),
+    isDone: (own) =>
+      own?.leaderId !== 0 || decide(survivor, [survivor.nodeId, ...givenUp], own).isForced,
   });
   const row = rowIn(await admin.look());
   const { leaderId = -1, nodes = [], wantedReplicas: replicas = REPLICAS_WITH_WITNESS } = row ?? {};
@@ -127,6 +128,16 @@ export async function takeOver(
   // The takeover has succeeded. The status shows whether the new replica is still catching up.
   const next = nextReplica(clusterStatus, plan);
   return next === null ? clusterStatus : moveTo([survivor.nodeId, next]);
+}
+
+function decide(
+  { nodeId }: Member,
+  replicas: readonly number[],
+  { witnessFault }: ReportedGroup,
+): GroupDecision {
+  // A report does not name the witness, and no node has the id 0.
+  const configuration = { voters: [...replicas, 0], nextVoters: [], witnesses: [0] };
+  return planGroup({ nodeId, configuration, witnessFault }, [nodeId]);
 }
 
 async function replicaOn(

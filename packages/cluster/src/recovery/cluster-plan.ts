@@ -7,7 +7,7 @@ import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
 import { nextStartMs, type Abandonment } from "./abandonment.ts";
 import { compare } from "./offline-replica.ts";
-import { ABANDON_LEVEL, ascending, isWitnessLost, mustForce, replicasOf } from "./recovery-rule.ts";
+import { ABANDON_LEVEL, ascending, mustForce, planGroup } from "./group-planner.ts";
 import {
   askSurvivor,
   type KnownGroup,
@@ -98,7 +98,7 @@ export async function planClusterRecovery(
   const groups = choose(known, survivors, keep, isForced);
   const forced = groups.filter((group) => group.action === "force");
   // A pod with a new volume has already removed its former id from the config group.
-  const named = isForced ? [] : forced.flatMap(({ from }) => replicasOf(from.configuration));
+  const named = isForced ? [] : forced.flatMap(({ from }) => planGroup(from, ids).gone);
   const gone = ascending([...members.map(({ nodeId }) => nodeId), ...named]).filter(
     (id) => !ids.includes(id),
   );
@@ -145,21 +145,19 @@ function choose(
     // A replica that has missed its removal may name voters that have deleted theirs.
     const hosts = [...all, ...(stopped.get(groupId) ?? [])].map(({ nodeId }) => nodeId);
     // Forcing the config group deletes the witness records.
-    if (
-      !mustForce(
-        from.configuration,
-        isConfigForced || isConfig(from) ? ids : withWitness(from, hosts),
-      )
-    ) {
+    const { isForced, kept } =
+      isConfigForced || isConfig(from)
+        ? planGroup({ ...from, witnessFault: null }, ids)
+        : planGroup(from, hosts);
+    if (!isForced) {
       return { ...group, action: "keep" };
     }
-    const holders = [from.nodeId, ...replicasOf(from.configuration)];
     return {
       ...group,
       action: "force",
       from,
       missing: Math.max(0, ...all.map(({ heardCommitIndex }) => heardCommitIndex - from.index)),
-      voters: keep.filter(({ nodeId }) => holders.includes(nodeId) && hosts.includes(nodeId)),
+      voters: keep.filter(({ nodeId }) => kept.includes(nodeId) && hosts.includes(nodeId)),
       uncompared: stopped.get(groupId)?.map(({ nodeId }) => nodeId) ?? [],
     };
   });
@@ -234,16 +232,11 @@ function isElecting(nodes: readonly Survivor[]): boolean {
     config.level >= ABANDON_LEVEL &&
     all.some((replica) => {
       const { configuration, leaderId } = replica;
-      return mustForce(configuration, withWitness(replica, ids))
+      return planGroup(replica, ids).isForced
         ? leaderId !== 0
         : !ids.includes(leaderId) && (replica === config || mustForce(configuration, ids));
     })
   );
-}
-
-/** Adds the witness of a replica's group, unless it has rejected that replica or has lost its record. */
-function withWitness({ configuration, witnessFault }: SurvivingReplica, ids: number[]): number[] {
-  return isWitnessLost(witnessFault) ? ids : [...ids, ...(configuration.witnesses ?? [])];
 }
 
 function needsStop(node: HostPort, options?: ErrorOptions): Error {

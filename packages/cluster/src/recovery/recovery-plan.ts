@@ -28,7 +28,14 @@ import type { GroupAction, GroupPlan, OffsetPlan, Replay } from "./group-plan.ts
 import { requireQueue, useKind, type OfflineOptions } from "./offline-kinds.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 import { recoveredEntry, restartedEntry } from "./recovered-groups.ts";
-import { ABANDON_LEVEL, ascending, mustForce, replicasOf } from "./recovery-rule.ts";
+import {
+  ABANDON_LEVEL,
+  ascending,
+  mustForce,
+  planGroup,
+  replicasOf,
+  type GroupDecision,
+} from "./group-planner.ts";
 
 /** Options of `planRecovery`. */
 export interface RecoveryOptions extends OfflineOptions {
@@ -155,7 +162,7 @@ class Planner {
     const { path: dataDir, peers } = this.#view.data;
     const starts = peers.ownStart?.number;
     const contested = groups.flatMap(({ groupId, action }) =>
-      action.kind === "force" && this.#hasQuorum(action.before, nodeId) ? groupId : [],
+      action.kind === "force" && !this.#decide(action.before, nodeId).isForced ? groupId : [],
     );
     const rest = { ...nodes, contested, consensus: this.#consensus };
     return { dataDir, starts, nodeId, groups, metadata, offsets, otherSurvivors, ...rest };
@@ -235,7 +242,7 @@ class Planner {
     const isShared = mustForce(before, [this.#nodeId]) && foundIndex === null;
     // A change of addresses keeps the roles.
     const promoted = was === is ? voters.map(({ nodeId }) => nodeId) : [];
-    return stored !== null && !mayBeCopy && isShared && this.#hasQuorum(before)
+    return stored !== null && !mayBeCopy && isShared && !this.#decide(before).isForced
       ? { startMs: nextStartMs(before), keep: [...voters], promoted }
       : undefined;
   }
@@ -278,7 +285,7 @@ class Planner {
     const hasMajority =
       local === null
         ? 2 * others.length > voters.length + (entry?.witness === undefined ? 0 : 1)
-        : this.#hasQuorum(local.force.before, this.#nodeId);
+        : !this.#decide(local.force.before, this.#nodeId).isForced;
     const elsewhere = { kind: "elsewhere", nodeIds: others, hasMajority } as const;
     const areAllKept = voters.every((id) => this.#isKept(id));
     if (local === null) {
@@ -297,7 +304,7 @@ class Planner {
     const isDamaged = force.foundIndex !== null;
     // Any peer can supply corrupt entries, but a lost log end needs a response from every voter.
     const isRepairable = others.length > 0 && (!mayLackEnd || areAllKept);
-    if (this.#hasQuorum(force.before) && (!isDamaged || isRepairable)) {
+    if (!this.#decide(force.before).isForced && (!isDamaged || isRepairable)) {
       const isOnlyVoter = force.before.voters.length === 1 && voters.length === 1;
       return {
         kind: "leave",
@@ -369,7 +376,8 @@ class Planner {
       const { before, gone } = forcedPlan(state, { ...known, voters: checked });
       gone.filter((id) => !this.#isKept(id)).forEach((id) => this.#gone.add(id));
       before.removed.forEach((id) => this.#removed.add(id));
-      const voters = keep.filter((each) => isConfig || replicasOf(before).includes(each.nodeId));
+      const { kept } = this.#decide(before);
+      const voters = keep.filter((each) => isConfig || kept.includes(each.nodeId));
       const end = {
         lastIndex,
         term: replica.positionAt(lastIndex).term,
@@ -399,13 +407,10 @@ class Planner {
       : (entry.founders ?? []).map((nodeId) => ({ nodeId, host: "", port: 0 }));
   }
 
-  /** Witnesses do not count, because a stopped node cannot know whether they would vote. */
-  #hasQuorum(configuration: Configuration, withoutId: number = 0): boolean {
-    const ids = this.#request.keep.map(({ nodeId }) => nodeId);
-    return !mustForce(
-      configuration,
-      ids.filter((id) => id !== withoutId),
-    );
+  /** A stopped node cannot know whether a witness would vote. */
+  #decide(configuration: Configuration, withoutId: number = 0): GroupDecision {
+    const ids = this.#request.keep.map(({ nodeId }) => nodeId).filter((id) => id !== withoutId);
+    return planGroup({ nodeId: this.#nodeId, configuration, witnessFault: null }, ids);
   }
 
   #isKept(id: number): boolean {

@@ -26,7 +26,7 @@ import {
   type Abandonment,
   type AbandonmentParts,
 } from "./abandonment.ts";
-import { mustForce } from "./recovery-rule.ts";
+import { mustForce } from "./group-planner.ts";
 import { describeRecovery, PART, stageRecovery, type RecoveryPart } from "./staged-recovery.ts";
 
 /** A running replica. `term`, `index` and `timestampMs` describe its last entry. */
