@@ -1,4 +1,5 @@
 // Child processes of tests also import this file, so it must not load vitest or fast-check.
+export { compactLogs, moveAndElect, SOON_COMPACTED } from "./aging.ts";
 export { GO_ENV } from "./go.ts";
 export { measure, measureLoop, print, printEnvironment } from "./measure.ts";
 export { findProgram, needs, NEEDS_LINUX, needsPrograms, type Requirement } from "./needs.ts";

@@ -1,12 +1,14 @@
 // The recoveries in the guides of services and queues, and the other tools on a service's database.
 import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { startNode, type RunningNode } from "@dt/cluster";
+import { ClusterAdmin, startNode, type RunningNode } from "@dt/cluster";
+import { KvClient } from "@dt/kv";
 import { connect as connectQueue } from "@dt/mq";
 import { addBroker, startBroker } from "@dt/mq/broker";
+import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { connect, defineService, serve } from "@dt/service";
-import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
+import { compactLogs, moveAndElect, QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { dt as run, DtProcess } from "./run-dt.kit.ts";
@@ -92,16 +94,20 @@ test("the tools save, verify, recover and repair a service whose rows are only i
     };
     await add();
     const index = (nodes[0]?.raft.group(2)?.status().lastIndex ?? 0) + 20;
-    await until("the compaction", async () => {
+    const isCompacted = async ({ raft }: RunningNode<unknown>) =>
+      raft
+        .group(2)
+        ?.entries(index, 1)
+        .then(
+          (read) => read.release(),
+          ({ code }) => code === "DT_RAFT_COMPACTED",
+        );
+    // The limit is a count, because each row waits for the disks.
+    const limit = count + 300;
+    while (!(await Promise.all(nodes.map(isCompacted))).every(Boolean)) {
+      expect(count).toBeLessThan(limit);
       await add();
-      const reads = nodes.map(async ({ raft }) =>
-        raft
-          .group(2)
-          ?.entries(index, 1)
-          .catch(({ code }) => code),
-      );
-      return (await Promise.all(reads)).every((code) => code === "DT_RAFT_COMPACTED");
-    });
+    }
     await close();
   };
   await age([1, 2, 3], "old");
@@ -203,7 +209,8 @@ test("an embedded broker keeps its jobs through a restore and a recovery", async
 
   await restore("dt.backup");
   const start = async (nodeId: number) => {
-    const node = await startNode({ ...options(nodeId), setup: addBroker });
+    const storage = { segmentBytes: 8192, dropDelayMs: 0 };
+    const node = await startNode({ ...options(nodeId), storage, setup: addBroker });
     onTestFinished(() => node.close());
     return node;
   };
@@ -211,6 +218,17 @@ test("an embedded broker keeps its jobs through a restore and a recovery", async
   for (let job = 1; job < 10; job++) {
     await work(endpoints, job);
   }
+  await using raft = new RaftClient({ endpoints, ...PATIENT });
+  const admin = new ClusterAdmin(raft, PATIENT);
+  await Promise.all(
+    nodes[0]!.raft
+      .groups()
+      .map(({ groupId }) => groupId)
+      .filter((id) => id > 1)
+      .map((id) => moveAndElect(admin, id)),
+  );
+  await moveAndElect(admin, 1);
+  await compactLogs(new KvClient(raft, { groupId: 1, session: true }), 1, [options(1).dataDir]);
   await Promise.all(nodes[0]!.raft.groups().map(({ groupId }) => replicated(nodes, groupId)));
   await Promise.all(nodes.map((node) => node.close()));
   await recover();

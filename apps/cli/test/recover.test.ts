@@ -13,11 +13,12 @@ import {
   type StateMachine,
 } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
-import { formatAddress, startCluster, type GroupRow } from "@dt/server";
+import { formatAddress, type GroupRow } from "@dt/server";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
+import { age, startRestored } from "./aged.kit.ts";
 import { SummingMachine } from "./released/summing-machine.ts";
 import { dt as run } from "./run-dt.kit.ts";
 
@@ -27,7 +28,7 @@ vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
 /** Starts three nodes in the subdirectory `cluster`, and returns a `dt` that runs in its parent. */
 async function scratch() {
   const directory = mkdtempSync(join(tmpdir(), "dt-cli-recover-"));
-  const cluster = await startCluster({ directory: join(directory, "cluster"), nodeCount: 3 });
+  const cluster = await startRestored({ directory: join(directory, "cluster"), nodeCount: 3 });
   onTestFinished(async () => {
     await cluster.close();
     rmSync(directory, { recursive: true, force: true });
@@ -40,6 +41,7 @@ async function scratch() {
 test("M14 recovers from a survivor after a permanent majority loss, with a confirmation that names the lost nodes", async () => {
   const { directory, cluster, dt } = await scratch();
   await dt("kv", "put", "kept", "its value");
+  await age(cluster, 1);
   const survivor = (await cluster.leader()) ?? cluster.nodes[0]!;
   const memberAddresses = cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`);
   const member = `${survivor.nodeId}=${formatAddress(survivor)}`;
@@ -97,6 +99,7 @@ test("M14 a two-replica group elects no leader based on a witness record from be
   onTestFinished(() => raft.close());
   const tree = new KvClient(raft, { groupId: 2, session: true });
   await tree.put("first", "1");
+  await age(cluster, 1, 2);
   const isPair = async (): Promise<boolean> =>
     (await groups()).some(({ groupId, outlook }) => groupId === 2 && outlook.spare === 1);
   await until(isPair);

@@ -1,10 +1,11 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { startCluster, type GroupRow } from "@dt/server";
+import type { GroupRow } from "@dt/server";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
+import { age, startRestored } from "./aged.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
 import { QUICK } from "./cluster.kit.ts";
 
@@ -13,8 +14,7 @@ vi.setConfig({ testTimeout: 5 * PATIENCE_MS });
 
 it("explains why a two-replica group is unavailable, and gives up a node only after naming the loss", async () => {
   const directory = scratchDirectory();
-  const cluster = await startCluster({ directory, nodeCount: 3, settings: QUICK });
-  onTestFinished(() => cluster.close());
+  const cluster = await startRestored({ directory, nodeCount: 3, settings: QUICK });
   const within = (timeoutMs: number, ...argv: readonly string[]) =>
     run(["cluster", ...argv, "--timeout", String(timeoutMs)], {
       cwd: directory,
@@ -38,6 +38,7 @@ it("explains why a two-replica group is unavailable, and gives up a node only af
   const added = await dt("add-group", "--replicas", "2", "--nodes", "2,3");
   expect(added).toMatchObject({ code: CliExit.ok });
   await tree.put("kept", "1");
+  await age(cluster, 1, 2);
   const isPair = ({ outlook }: GroupRow): boolean => outlook.spare === 1 && outlook.lag === 0;
   const { leaderId } = await untilGroup("a pair", isPair);
   const leader = cluster.node(leaderId);

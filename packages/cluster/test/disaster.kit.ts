@@ -1,13 +1,16 @@
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient, type Member, type RaftGroup } from "@dt/raft";
-import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
+import { compactLogs, moveAndElect, QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import {
   applyRecovery,
   ClusterAdmin,
   planRecovery,
+  restoreBackup,
+  saveBackup,
   startNode,
   type NodeOptions,
   type RunningNode,
@@ -33,6 +36,46 @@ export class Site {
     site.options = options;
     await site.start(...site.members.map(({ nodeId }) => nodeId));
     return site;
+  }
+
+  /** Starts from a backup, and ages the config group. */
+  static async aged(count: number): Promise<Site> {
+    const site = await Site.start(count, {
+      group: { ...QUICK, snapshotEveryEntries: 20, snapshotTailEntries: 0 },
+      storage: { segmentBytes: 65_536, dropDelayMs: 0 },
+    });
+    const { members } = site;
+    const file = join(site.#directory, "backup");
+    await site.tree().put("filler", "");
+    await site.replicated(1);
+    await site.stop();
+    await saveBackup(file, { dataDirs: members.map(({ nodeId }) => site.dataDir(nodeId)) });
+    let history: string | undefined;
+    for (const { nodeId } of members) {
+      const dataDir = site.dataDir(nodeId);
+      rmSync(dataDir, { recursive: true });
+      ({ history } = await restoreBackup(file, {
+        clusterId: "shop",
+        nodeId,
+        dataDir,
+        members,
+        history,
+      }));
+    }
+    await site.start(...members.map(({ nodeId }) => nodeId));
+    await site.age(1);
+    return site;
+  }
+
+  /** Moves a tree of an aged site, causes elections, and compacts its log. */
+  async age(groupId: number): Promise<void> {
+    await using client = this.client();
+    const voters = await moveAndElect(new ClusterAdmin(client, { timeoutMs: TIMEOUT_MS }), groupId);
+    await compactLogs(
+      this.tree(groupId, client),
+      groupId,
+      voters.map((id) => this.dataDir(id)),
+    );
   }
 
   dataDir(nodeId: number): string {

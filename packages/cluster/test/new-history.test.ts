@@ -46,7 +46,7 @@ async function publish(tree: KvClient, color: string): Promise<void> {
 }
 
 test("a recovery ends watches and leases, and reuses no revision, also in an emptied group", async () => {
-  const site = await Site.start(3);
+  const site = await Site.aged(3);
   await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1] });
   const tree = site.tree();
   const lease = await tree.leases.grant(HOUR_MS);
@@ -69,7 +69,7 @@ test("a recovery ends watches and leases, and reuses no revision, also in an emp
 });
 
 test("settings load a release that reuses the number of a lost one", async () => {
-  const site = await Site.start(3);
+  const site = await Site.aged(3);
   const tree = site.tree();
   await publish(tree, "red");
   await site.replicated(1);
@@ -94,7 +94,7 @@ test("settings load a release that reuses the number of a lost one", async () =>
 });
 
 test("abandoned nodes lose their clients, and stop for good when they reach any survivor", async () => {
-  const site = await Site.start(5);
+  const site = await Site.aged(5);
   const client = site.client();
   const tree = site.tree(1, client);
   await tree.put("kept", "1");
@@ -152,7 +152,7 @@ test.for(["recovery", "repair"])(
 );
 
 test("a client rejects a node that has joined the abandoned cluster since the recovery", async () => {
-  const site = await Site.start(3);
+  const site = await Site.aged(3);
   await site.tree().put("key", "1");
   await site.replicated(1);
   await site.stop();
@@ -172,9 +172,10 @@ test("a client rejects a node that has joined the abandoned cluster since the re
 });
 
 test("a recovered copy at another address has no effect on the original cluster", async () => {
-  const site = await Site.start(3);
+  const site = await Site.aged(3);
   await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
   await site.tree(2).put("kept", "1");
+  await site.age(2);
   await site.replicated(2);
   await site.stop(3);
   const drill = new Site(await newMembers(3));
@@ -215,7 +216,7 @@ test("a copy that keeps every node at a new address is forced, unlike its origin
 });
 
 test("a drill on copies of several nodes does not displace the originals", async () => {
-  const site = await Site.start(3);
+  const site = await Site.aged(3);
   // Afterwards, the log has the addresses.
   await site.tree().put("kept", "1");
   await site.replicated(1);
@@ -247,10 +248,11 @@ test("a drill on copies of several nodes does not displace the originals", async
 });
 
 test("the abandoned majority of one group stops leading it, and is rebuilt when it is added again", async () => {
-  const site = await Site.start(3);
+  const site = await Site.aged(3);
   await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
   const tree = site.tree(2);
   await tree.put("kept", "1");
+  await site.age(2);
   await site.replicated(2);
   await site.stop(3);
   const check = await writeLost(tree);
@@ -285,11 +287,12 @@ test("the abandoned majority of one group stops leading it, and is rebuilt when 
 });
 
 test("a takeover starts a new history", async () => {
-  const site = await Site.start(3);
+  const site = await Site.aged(3);
   const admin = site.admin();
   await admin.groups.add({ groupId: 2, kind: "tree", members: [2, 3], hasWitness: true });
   const tree = site.tree(2);
   await tree.put("kept", "1");
+  await site.age(2);
   await site.replicated(2, [2, 3]);
   const leader = await until("a leader", () => site.group(2, 2)?.leader()?.nodeId);
   await site.stop(5 - leader);
@@ -428,9 +431,10 @@ test("a survivor whose snapshot has discarded writes stops, and acknowledges not
 });
 
 test("a recovery that keeps every node changes all addresses, and new nodes join it", async () => {
-  const site = await Site.start(3);
+  const site = await Site.aged(3);
   await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
   await site.tree(2).put("kept", "1");
+  await site.age(2);
   // After a change of the members, the log has their addresses.
   await site.replicated(1);
   await site.stop();
@@ -446,7 +450,9 @@ test("a recovery that keeps every node changes all addresses, and new nodes join
   await moved.recover([1, 2, 3]);
   await moved.start(1, 2, 3);
   expect(await moved.tree(2).get("kept")).toMatchObject({ kind: "value" });
-  await expect.poll(() => moved.group(2, 2)?.configuration.members).toEqual(moved.members);
+  await expect
+    .poll(() => new Set(moved.group(2, 2)?.configuration.members))
+    .toEqual(new Set(moved.members));
   moved.options = { members: [], listen: members[3] };
   await moved.start(4);
   await moved.admin().addNode(members[3]!);

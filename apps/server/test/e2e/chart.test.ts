@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual, promisify } from "node:util";
 import { makeScramSecret } from "@dt/rpc";
-import { needsPrograms } from "@dt/test-kit";
+import { needsPrograms, SOON_COMPACTED } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments, parseDocument } from "yaml";
@@ -195,7 +195,8 @@ test(
     }).map(([name, stringData]) =>
       JSON.stringify({ kind: "Secret", metadata: { name }, stringData }),
     );
-    const { stdout } = await helm("template", "dt", CHART, SECURE, OPTIONAL);
+    const aged = `--set-json=config=${JSON.stringify(SOON_COMPACTED)}`;
+    const { stdout } = await helm("template", "dt", CHART, SECURE, OPTIONAL, aged);
     const file = join(scratchDirectory(), "manifests.yaml");
     writeFileSync(file, [stdout, ...secrets].join("\n---\n"));
     const idle = await helm("template", "dt", CHART, SECURE, OPTIONAL, "--set=maintenance=true");

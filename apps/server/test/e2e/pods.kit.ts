@@ -15,7 +15,7 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { scramCredentials } from "@dt/rpc";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { compactLogs, moveAndElect, TIMEOUT_MS, until } from "@dt/test-kit";
 import { parse, parseAllDocuments } from "yaml";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { DocumentedSteps } from "./documented-steps.kit.ts";
@@ -275,6 +275,12 @@ async function restoreAndRecover(maintenance: string): Promise<object> {
   await put("lost");
   await steps.follow("Restore a backup");
   const restored = await observe();
+  for (const id of [1, groupId]) {
+    await moveAndElect(admin, id);
+    await compactLogs(new KvClient(raft, { groupId: id, session: true }), id, [
+      join(directory, "dt-0/data"),
+    ]);
+  }
 
   // dt-0 is in the majority for these writes. dt-1 then returns on an empty volume, and dt-2 stays down.
   await stop(2);

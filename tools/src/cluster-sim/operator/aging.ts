@@ -1,8 +1,7 @@
 // Young data hides faults of a recovery, so drills first give a cluster a past.
 import { setTimeout as sleep } from "node:timers/promises";
 import { GroupAdmin } from "@dt/cluster";
-import { KvClient } from "@dt/kv";
-import { RaftClient } from "@dt/raft";
+import { connect, KvClient } from "@dt/kv";
 import { settle } from "../checks/convergence.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { inject } from "../cluster/faults.ts";
@@ -27,7 +26,11 @@ export async function age(cluster: Cluster): Promise<void> {
   const groups = groupsOn(machines);
   const trees = groups.filter(({ subject }) => ["config", "tree", "flat"].includes(subject));
   await cluster.program(async () => {
-    await using raft = new RaftClient({ endpoints: cluster.endpoints, timeoutMs: 30_000 });
+    await using kv = await connect(cluster.endpoints, {
+      ...cluster.login("admin"),
+      timeoutMs: 30_000,
+    });
+    const { raft } = kv;
     for (const { groupId, voters } of groups.slice(1)) {
       const members = voters.map((id) => ids[(ids.indexOf(id) + 1) % ids.length] as number);
       await new GroupAdmin(raft).change(groupId, { members });

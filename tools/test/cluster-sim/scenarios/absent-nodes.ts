@@ -7,6 +7,7 @@ import type { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { CONFIG_FILE, DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
+import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 
 const VALUE = "the value in group 7";
@@ -151,7 +152,8 @@ export const SCENARIOS: Scenarios = {
   },
 
   async "a replica that a takeover has abandoned keeps its writes"(world) {
-    const cluster = await startCluster(world, { nodes: 5 });
+    const cluster = await startCluster(world, { nodes: 5, settings: SOON_COMPACTED });
+    await age(cluster);
     await cluster.complete("cluster add-group --id 7 --replicas 2 --nodes 1,2");
     await settle(cluster);
     const startSurvivor = kill(cluster, 2);
@@ -168,7 +170,8 @@ export const SCENARIOS: Scenarios = {
   async "the files of a moved replica do not block a group that a recovery has started empty"(
     world,
   ) {
-    const cluster = await startCluster(world, { nodes: 5 });
+    const cluster = await startCluster(world, { nodes: 5, settings: SOON_COMPACTED });
+    await age(cluster);
     await addTree(cluster, "--nodes 2,3,4");
     cluster.machines[3]?.takeDown("power");
     await move(cluster, 3, 4, 5);
@@ -179,7 +182,8 @@ export const SCENARIOS: Scenarios = {
   },
 
   async "a recovered group that was moving to lost nodes stays on its survivor"(world) {
-    const cluster = await startCluster(world, { nodes: 4 });
+    const cluster = await startCluster(world, { nodes: 4, settings: SOON_COMPACTED });
+    await age(cluster);
     await addTree(cluster, "--nodes 2,3,4");
     const heal = kill(cluster, 2);
     await move(cluster, 3, 4);

@@ -7,6 +7,7 @@ import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
 import { DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
+import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
 import { loseMachines } from "../../../src/cluster-sim/operator/recovery.ts";
 import { Disk } from "../../../src/cluster-sim/runtime/disk.ts";
 import { CUT } from "../../../src/cluster-sim/runtime/network.ts";
@@ -15,8 +16,14 @@ import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.
 
 /** Recovers five pods on the last two, and then starts the initial members again. */
 async function loseInitialMembers(world: World, emptied: number, hasSeed: boolean) {
-  const cluster = await startCluster(world, { hasPods: true, nodes: 5, isSecured: true });
+  const cluster = await startCluster(world, {
+    hasPods: true,
+    nodes: 5,
+    isSecured: true,
+    settings: SOON_COMPACTED,
+  });
   await cluster.complete("kv put key kept");
+  await age(cluster);
   const lost = cluster.machines.slice(0, 3);
   const disaster = await loseMachines(cluster, lost, 0);
   const [confirm] = /--confirm ".*?"/u.exec((await cluster.dt("cluster recover")).stderr) ?? [];
