@@ -119,6 +119,11 @@ export const METRICS = {
       "Members without a connection because one side rejects the other.",
     ),
     define(
+      "dt_raft_mtu_probes_failed_total",
+      "counter",
+      "Connections to a member that completed their handshake, but did not deliver a full-size packet.",
+    ),
+    define(
       "dt_raft_incomplete_replicas",
       "gauge",
       "Replicas on this node that cannot start, or lack retained entries.",

@@ -82,6 +82,7 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
       { labels: { reason: "malformed" }, value: malformed },
     ]),
     metric("dt_raft_refused_members", transport.refusals().length),
+    metric("dt_raft_mtu_probes_failed_total", transport.links.failedProbes),
     metric(
       "dt_kv_nodes",
       ofTrees((tree) => tree.nodeCount),

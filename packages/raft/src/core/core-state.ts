@@ -22,6 +22,7 @@ import { Outbox } from "./outbox.ts";
 import { Role } from "./output.ts";
 import { PendingReads } from "./read/pending-reads.ts";
 import { Peer } from "./replication/progress.ts";
+import type { SendQueues } from "./replication/send-queues.ts";
 import { nextRandom, randomBetween, seedRandom } from "./random.ts";
 import { TermRuns } from "./log/term-runs.ts";
 import { Witness } from "./witness/witness.ts";
@@ -75,6 +76,8 @@ export interface CoreConfig {
   readonly assumedLevel?: number | undefined;
   /** Returns the level above which this node, as leader, does not raise the group. @internal */
   readonly clusterLevel?: (() => number) | undefined;
+  /** Without it, all appends use one connection. @internal */
+  readonly sendQueues?: SendQueues | undefined;
 }
 
 /** Scratch space for quorum calculations. It keeps no state between them, so all cores share it. */

@@ -229,6 +229,11 @@ export class RaftCore {
     return this.#s.role === Role.leader ? this.#s.peers.map((peer) => peer.view()) : [];
   }
 
+  /** Whether the appends of the last `take` for this follower belong on the heartbeat connection. @internal */
+  isUrgent(to: NodeId): boolean {
+    return this.#s.peer(to)?.isUrgent === true;
+  }
+
   /** Until `untilMs`, or until the term ends, this node tolerates the silence of its leader or of its followers. @internal */
   postponeElection(untilMs: number): void {
     this.#s.postponedUntilMs = untilMs;

@@ -211,6 +211,7 @@ export function makeGroupParts<R>(
   const shared = { core, applies, signal, inspector, integrity, onInput };
   const snapshots = makeSnapshotStage(config, deps, opened, shared, tasks, events);
   const executor = new OutputExecutor({
+    core,
     config,
     deps,
     availability,

@@ -124,6 +124,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
         firstLeader: config.firstLeader ?? 0,
         assumedLevel: config.assumedLevel,
         clusterLevel: config.clusterLevel,
+        sendQueues: deps.transport.sendQueues,
       },
       deps.clock.nowMs(),
     );

@@ -1,4 +1,5 @@
 import type { Message, NodeId } from "../core/message.ts";
+import type { SendQueues } from "../core/replication/send-queues.ts";
 import type { Member } from "../entry/config-payload.ts";
 import type { InspectReply, InspectRequest } from "../gen/raft.ts";
 import type { EntryResponse, EntryRequest } from "./recovery/entry-fetch.ts";
@@ -36,19 +37,21 @@ export interface RaftTransport {
    * @internal
    */
   readonly hasOneClock?: boolean;
+  /** @internal */
+  readonly sendQueues?: SendQueues;
   /** True if `send` copies a message's bytes before it returns, so that their memory can be reused. */
   readonly encodesAtOnce?: boolean;
   /**
    * Returns false if the message was dropped because the peer is not connected or its queue is
-   * full. `incarnation` is sent with the message and defaults to 1.
+   * full. `incarnation` is sent with the message and defaults to 1. An append with `isUrgent` may overtake those without it.
    */
-  send(groupId: number, message: Message, incarnation?: number): boolean;
+  send(groupId: number, message: Message, incarnation?: number, isUrgent?: boolean): boolean;
   /**
    * Fetches lost entries from a member. Rejects if it does not respond. Without this method, logs cannot be repaired.
    */
   fetch?(groupId: number, peer: NodeId, request: EntryRequest): Promise<EntryResponse>;
   /**
-   * Asks a member for its capabilities or its digest, in order with the entries sent to it. Resolves with null if it does not
+   * Asks a member for its capabilities or its digest, ahead of the entries sent later. Resolves with null if it does not
    * respond. Without this method, replicas are not compared.
    */
   inspect?(groupId: number, peer: NodeId, request: InspectRequest): Promise<InspectReply | null>;

@@ -21,13 +21,14 @@ async function startNode(
   members: readonly Member[],
   port: number,
   logs: readonly MemoryLog[],
+  rpcClient: object = {},
 ): Promise<Node> {
   const server = new RaftServer({
     clusterId: "test",
     nodeId,
     members,
     listen: { host: HOST, port },
-    rpcClient: { pingIntervalMs: 100, peerTimeoutMs: 1000, reconnectMaxMs: 100 },
+    rpcClient: { pingIntervalMs: 100, peerTimeoutMs: 1000, reconnectMaxMs: 100, ...rpcClient },
   });
   onTestFinished(() => server.close(0));
   const groups = await Promise.all(
@@ -45,14 +46,14 @@ async function startNode(
 }
 
 /** Nodes that reach one another through relays. */
-async function startRelayed(count: number) {
+async function startRelayed(count: number, rpcClient: object = {}) {
   const ports = await freePorts(2 * count);
   const members = ports.slice(0, count).map((port, i) => ({ nodeId: i + 1, host: HOST, port }));
   const logs = members.map(() => GROUPS.map(() => new MemoryLog()));
   const started = members.map(async (member, i) => {
     const port = ports[count + i] ?? 0;
     const relay = await Relay.start(member, { host: HOST, port });
-    return { relay, port, ...(await startNode(member, members, port, logs[i] ?? [])) };
+    return { relay, port, ...(await startNode(member, members, port, logs[i] ?? [], rpcClient)) };
   });
   return { members, logs, nodes: await Promise.all(started) };
 }
@@ -115,6 +116,24 @@ test("N9 heartbeats and reads overtake entries queued for a slow receiver", asyn
   relay.bytesPerSecond = Number.POSITIVE_INFINITY;
   await Promise.all(writes);
   expect(lastOf(follower)).toBe(lastOf(leader));
+});
+
+test("a backlog for a slow receiver does not fill the send buffer, which would drop appends", async () => {
+  const { nodes } = await startRelayed(2, { maxSendBufferBytes: 4 * MIB, peerTimeoutMs: 60_000 });
+  const leader = await leaderOf(nodes, 1);
+  await add(leader);
+  const { server } = nodes[leader.nodeId - 1] as Node;
+  const slow = nodes.find((node) => node.server !== server) as (typeof nodes)[0];
+  const link = server.transport.links.to(slow.server.nodeId);
+  await until(() => link?.client.isConnected === true && link.urgent.isConnected);
+  slow.relay.bytesPerSecond = 100_000;
+  for (let i = 0; i < 16; i++) {
+    const before = lastOf(leader);
+    void Promise.allSettled([add(leader, MIB)]);
+    await until(() => lastOf(leader) > before || leader.status().role !== "leader");
+  }
+  expect(link?.client.connection?.bufferedBytes).toBeLessThan(4 * MIB);
+  slow.relay.bytesPerSecond = Number.POSITIVE_INFINITY;
 });
 
 test("N13 a moved member is reached once its groups have the new address, without other restarts", async () => {

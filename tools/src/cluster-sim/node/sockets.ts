@@ -144,7 +144,13 @@ class Socket extends Duplex {
     const dueMs =
       world.nowMs + world.network.latencyMs() + world.network.link(host, this.#remote).delayMs;
     this.#unsentBytes += bytes.length;
-    if (this.#outbox.push({ kind, bytes, dueMs }) === 1) {
+    const last = this.#outbox.length > 1 ? this.#outbox.at(-1) : undefined;
+    const fits =
+      last?.kind === "data" && kind === "data" && last.bytes.length + bytes.length <= PACKET_BYTES;
+    if (fits && world.network.link(host, this.#remote).bytesPerMs < Infinity) {
+      // As in TCP, small writes that wait for the link share a packet.
+      Object.assign(last, { bytes: Buffer.concat([last.bytes, bytes]), dueMs });
+    } else if (this.#outbox.push({ kind, bytes, dueMs }) === 1) {
       this.#schedule();
     }
   }

@@ -16,12 +16,6 @@ export interface Finding {
 /** Faults that are not fixed yet. They do not fail a run. After a fix, move the entry to `MUTATIONS`. */
 export const KNOWN_FAILURES: readonly Finding[] = [
   {
-    id: "leader-that-cannot-replicate-stays",
-    failure: /^liveness: unavailable during mtu/u,
-    focus: ["keys", "mtu", "zones"],
-    seed: 5,
-  },
-  {
     id: "dead-name-blocks-healthy-members",
     failure: /^liveness: unavailable during dead-name/u,
     focus: ["keys", "dead-name", "zones"],

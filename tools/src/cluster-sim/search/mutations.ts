@@ -30,6 +30,20 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 1,
   },
   {
+    id: "leader-that-cannot-replicate-stays",
+    patches: [
+      { file: "raft/transport/peers/mtu-probe.js", find: "wasLost = true", replace: "" },
+      {
+        file: "raft/core/replication/replication.js",
+        find: "s.nowMs >= peer.bulkUntilMs",
+        replace: "false",
+      },
+    ],
+    failure: /^liveness: unavailable during mtu/u,
+    focus: ["keys", "mtu", "zones"],
+    seed: 5,
+  },
+  {
     id: "lost-coordinator-skips-the-backlog",
     patches: [
       {

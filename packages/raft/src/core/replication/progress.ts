@@ -62,6 +62,10 @@ export class Peer {
   isProbeWanted = false;
   /** Replicate state: when entries were last sent to it. */
   entriesSentMs = 0;
+  /** Its appends use the heartbeat connection. */
+  isUrgent = false;
+  /** Its appends stay on the bulk connection until this time. */
+  bulkUntilMs = 0;
   /** No heartbeat reply has arrived in the current interval. */
   isReplyDue = true;
   /** First index of the log read that is in flight for it; 0 = none. */
@@ -203,6 +207,8 @@ export class Peer {
     copy.isProbeBare = this.isProbeBare;
     copy.isProbeWanted = this.isProbeWanted;
     copy.entriesSentMs = this.entriesSentMs;
+    copy.isUrgent = this.isUrgent;
+    copy.bulkUntilMs = this.bulkUntilMs;
     copy.isReplyDue = this.isReplyDue;
     copy.logReadIndex = this.logReadIndex;
     copy.isLogReadHeld = this.isLogReadHeld;

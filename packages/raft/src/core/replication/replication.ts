@@ -11,6 +11,9 @@ import { advanceTransfer } from "../election/transfer.ts";
 import { byteLength, type EntryBatch } from "../../entry/entry-batch.ts";
 import { NONE } from "../../entry/short-lists.ts";
 
+/** Limits how often a group changes connections, because each change may send entries twice. */
+const BULK_HOLD_MS = 100;
+
 /** Leader: sends each follower what it can after the steps since the last `take`, batched into few messages. */
 export function flushAppends(s: CoreState): void {
   s.isAppendWanted = false;
@@ -179,6 +182,9 @@ function probe(s: CoreState, peer: Peer): void {
   const batches = peer.isProbeBare
     ? null
     : s.log.slice(peer.nextIndex, s.log.lastIndex, s.options.maxAppendBytes);
+  if (!peer.isProbeBare) {
+    chooseConnection(s, peer, batches ?? NONE);
+  }
   if (peer.nextIndex >= s.firstReplayableIndex && sendAppend(s, peer, batches ?? NONE)) {
     peer.isProbeSent = true;
   } else {
@@ -196,7 +202,9 @@ function replicate(s: CoreState, peer: Peer): void {
     needsSnapshot(s, peer);
     return;
   }
-  const { windowAppends, windowBytes, maxAppendBytes } = s.options;
+  const { windowAppends, maxAppendBytes } = s.options;
+  const sharedBytes = s.config.sendQueues?.bulkBytes(peer.id) ?? Infinity;
+  const windowBytes = Math.min(s.options.windowBytes, sharedBytes);
   const lastIndex = s.log.lastIndex;
   const firstSent = peer.nextIndex;
   while (peer.nextIndex <= lastIndex && peer.inflight.count < windowAppends) {
@@ -237,7 +245,34 @@ function requestLogRead(s: CoreState, peer: Peer, maxBytes: number): void {
   });
 }
 
+/**
+ * A follower that lacks only a few bytes gets them over the heartbeat connection, ahead of other groups' bulk data. Either
+ * connection may overtake the other, so the entries in flight are sent again after a change. The follower would reject a gap.
+ */
+function chooseConnection(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): void {
+  const { sendQueues } = s.config;
+  if (sendQueues === undefined) {
+    return;
+  }
+  const { inflight, matchIndex, nextIndex } = peer;
+  const hasMore = (batches.at(-1)?.lastIndex ?? nextIndex - 1) < s.log.lastIndex;
+  if (hasMore || inflight.bytes + byteLength(batches) > sendQueues.urgentBytes(peer.id)) {
+    peer.bulkUntilMs = s.nowMs + BULK_HOLD_MS;
+  }
+  const isUrgent = s.nowMs >= peer.bulkUntilMs;
+  if (isUrgent === peer.isUrgent || inflight.count === 0) {
+    peer.isUrgent = isUrgent;
+    return;
+  }
+  const maxBytes = Math.min(inflight.bytes, s.options.maxAppendBytes);
+  const sent = s.log.slice(matchIndex + 1, nextIndex - 1, maxBytes) ?? NONE;
+  const isResent =
+    sent.at(-1)?.lastIndex === nextIndex - 1 && sendAppend(s, peer, sent, matchIndex);
+  peer.isUrgent = isUrgent && isResent;
+}
+
 function sendEntries(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): void {
+  chooseConnection(s, peer, batches);
   sendAppend(s, peer, batches);
   const lastIndex = (batches[batches.length - 1] as EntryBatch).lastIndex;
   peer.inflight.add(lastIndex, byteLength(batches));
@@ -245,9 +280,13 @@ function sendEntries(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): 
   peer.entriesSentMs = s.nowMs;
 }
 
-/** Returns false if the entry before `nextIndex` was compacted. */
-function sendAppend(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): boolean {
-  const prevIndex = peer.nextIndex - 1;
+/** Returns false if the entry at `prevIndex` was compacted. */
+function sendAppend(
+  s: CoreState,
+  peer: Peer,
+  batches: readonly EntryBatch[],
+  prevIndex: number = peer.nextIndex - 1,
+): boolean {
   const prevTerm = s.log.termAt(prevIndex);
   if (prevTerm < 0) {
     return false;

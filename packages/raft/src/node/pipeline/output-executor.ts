@@ -2,6 +2,7 @@
 import { InputKind, type Input } from "../../core/input.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import type { LogReadRequest, Output } from "../../core/output.ts";
+import type { RaftCore } from "../../core/raft-core.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { isDamage } from "../../log/raft-log.ts";
 import type { DiskHandover } from "../disk/disk-handover.ts";
@@ -12,6 +13,7 @@ import type { RaftTransport } from "../transport.ts";
 import type { WriteStage } from "./write-stage.ts";
 
 export interface OutputTargets {
+  readonly core: RaftCore;
   readonly config: Pick<BaseGroupConfig<never>, "groupId" | "incarnation" | "log">;
   readonly deps: GroupDeps;
   /** Provides the error for reads whose leader stepped down. */
@@ -81,7 +83,10 @@ export class OutputExecutor {
   }
 
   send(message: Message): void {
-    if (!this.#transport.send(this.#groupId, this.#complete(message), this.#incarnation)) {
+    const isUrgent = message.kind === MessageKind.append && this.#to.core.isUrgent(message.to);
+    if (
+      !this.#transport.send(this.#groupId, this.#complete(message), this.#incarnation, isUrgent)
+    ) {
       this.#to.onUnreachable(message.to);
     }
   }

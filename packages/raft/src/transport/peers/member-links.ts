@@ -1,6 +1,7 @@
 import {
   Counters,
   RpcClient,
+  RpcError,
   Status,
   type ClientOptions,
   type ClientTls,
@@ -19,6 +20,8 @@ import { encodeLeaderHint } from "../wire/status-codec.ts";
 import { storeCapabilities } from "../handshake/store-check.ts";
 import type { StoreRegistry } from "../handshake/store-registry.ts";
 import { announcedStartMs, type HistoryFence } from "../handshake/history-fence.ts";
+import { probeMtuAfterLoss } from "./mtu-probe.ts";
+import { UrgentWindow } from "./urgent-window.ts";
 
 export interface MemberLinksConfig {
   readonly nodeId: NodeId;
@@ -44,8 +47,10 @@ export interface MemberLinksConfig {
 export interface MemberLink {
   readonly member: Member;
   readonly client: RpcClient;
-  /** A second connection to the same node, for messages that must not queue behind entries and snapshots. */
+  /** A second connection to the same node, for messages that must not queue behind bulk entries and snapshots. */
   readonly urgent: RpcClient;
+  /** Null before `urgent` first connects. */
+  window: UrgentWindow | null;
   /** When the link was created, in performance.now() time. */
   readonly sinceMs: number;
   /** The `Feature` bits from the node's latest handshake. */
@@ -78,6 +83,13 @@ const MAX_GUESTS = 32;
 /** After a member has been unreachable for this long, its other known addresses are tried. */
 const TRY_MS = 1000;
 
+/** Once this share of the send buffer is used, each group gets a small window. An overflow would make groups send theirs again. */
+const BACKLOG_SHARE = 1 / 8;
+const BACKLOG_WINDOW_BYTES = 32 << 10;
+
+/** Shorter than the peer timeout, which would end the probe with another error. */
+const PROBE_TIMEOUT_MS = 3000;
+
 /**
  * This node's outgoing connections. There is a link to every member of its groups, and to non-members that
  * contacted it, such as a leader that is adding this node or a removed member that must be notified.
@@ -85,6 +97,8 @@ const TRY_MS = 1000;
 export class MemberLinks {
   /** Totals over all connections, including closed ones. */
   readonly counters: Counters = new Counters();
+  /** How many new connections did not deliver a full-size packet. */
+  failedProbes = 0;
   /** See `RaftTransport.hasOneClock`. */
   hasOneClock: boolean;
   /** Returns further addresses to try for an unreachable member. */
@@ -134,6 +148,18 @@ export class MemberLinks {
       }
     }
     return null;
+  }
+
+  /** See `SendQueues`. */
+  urgentBytes(to: NodeId): number {
+    return this.to(to)?.window?.groupBytes ?? -1;
+  }
+
+  /** See `SendQueues`. */
+  bulkBytes(to: NodeId): number {
+    const { maxSendBufferBytes = Infinity } = this.#rpc;
+    const queuedBytes = this.to(to)?.client.connection?.bufferedBytes ?? 0;
+    return queuedBytes > maxSendBufferBytes * BACKLOG_SHARE ? BACKLOG_WINDOW_BYTES : Infinity;
   }
 
   /** The connected nodes, at the addresses that work. */
@@ -385,6 +411,7 @@ export class MemberLinks {
       member,
       client,
       urgent,
+      window: null,
       sinceMs,
       features: 0,
       level: 0,
@@ -421,7 +448,13 @@ export class MemberLinks {
         this.#tryElsewhere(link);
       }
     });
-    urgent.onConnect(meet);
+    urgent.onConnect((connection) => {
+      meet(connection);
+      link.window = new UrgentWindow(connection, (err) => this.#onPingFailed(peer, err, false));
+    });
+    probeMtuAfterLoss([client, urgent], PROBE_TIMEOUT_MS, (err, isNew) =>
+      this.#onPingFailed(peer, err, isNew),
+    );
     urgent.connect().catch(() => {}); // The main connection logs the failure.
     client.connect().catch((error: unknown) => {
       // This is only the first failure. The client keeps reconnecting.
@@ -429,6 +462,15 @@ export class MemberLinks {
       this.#loseGuest(link);
     });
     return link;
+  }
+
+  #onPingFailed(peer: NodeId, err: unknown, isFirstProbe: boolean): void {
+    if (isFirstProbe && err instanceof RpcError && err.code === "DT_RPC_TIMEOUT") {
+      this.failedProbes++;
+      this.#logger.warn({ peer, err }, "full-size packets do not reach the member: check the MTU");
+    } else {
+      this.#logger.debug({ peer, err }, "failed to ping a member");
+    }
   }
 
   #noteRejections(peer: NodeId, connection: Connection): void {

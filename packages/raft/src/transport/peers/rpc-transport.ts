@@ -8,12 +8,15 @@ import {
   type IncomingRequest,
   type PeerInfo,
   type Rejection,
+  type RpcClient,
   type RpcServer,
   type Handler,
 } from "@dt/rpc";
 import { relayedBy, RepeatLog } from "@dt/rpc/internal";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
+import type { SendQueues } from "../../core/replication/send-queues.ts";
+import { byteLength } from "../../entry/entry-batch.ts";
 import { InspectReply, InspectRequest } from "../../gen/raft.ts";
 import type { Logger } from "../../node/logger.ts";
 import type { Member } from "../../node/group-config.ts";
@@ -43,7 +46,7 @@ import {
 } from "../wire/commands.ts";
 import { rejectLevel } from "../handshake/level-check.ts";
 import type { MemberRejection } from "./member-rejections.ts";
-import { MemberLinks, type MemberLinksConfig } from "./member-links.ts";
+import { type MemberLink, MemberLinks, type MemberLinksConfig } from "./member-links.ts";
 import { MEMBER_ROLE } from "../handshake/membership-check.ts";
 import { decodeMessageBody, encodeMessageBody, encodeWithTail } from "../wire/message-codec.ts";
 import { incarnationOf } from "../wire/message-tail.ts";
@@ -99,8 +102,8 @@ export interface TransportCounters {
 const RELAYED_DRAIN_MS = 4000;
 
 /**
- * Carries the messages of all groups over two outgoing connections per member: one for entries and
- * snapshots, and one for latency-sensitive messages. Messages are one-way frames tagged with the
+ * Carries the messages of all groups over two outgoing connections per member: one for bulk entries and
+ * snapshots, and one for heartbeats, votes and small appends. Messages are one-way frames tagged with the
  * group id, and are ordered within a connection.
  */
 export class RpcTransport implements RaftTransport {
@@ -240,6 +243,11 @@ export class RpcTransport implements RaftTransport {
     return this.#links;
   }
 
+  /** @internal */
+  get sendQueues(): SendQueues {
+    return this.#links;
+  }
+
   /** The counters of this node's outgoing connections. */
   get dialed(): Counters {
     return this.#links.counters;
@@ -265,7 +273,12 @@ export class RpcTransport implements RaftTransport {
     return rejectLevel(peer, this.#links.neededLevel(peer.nodeId));
   }
 
-  send(groupId: number, message: Message, incarnation = FIRST_INCARNATION): boolean {
+  send(
+    groupId: number,
+    message: Message,
+    incarnation = FIRST_INCARNATION,
+    isUrgent = false,
+  ): boolean {
     const { kind, to } = message;
     const link = this.#links.to(to);
     let isSent = false;
@@ -276,8 +289,11 @@ export class RpcTransport implements RaftTransport {
         const hasTails = (link.features & Feature.tails) !== 0;
         const encode = hasTails ? this.#encodeWithTail : encodeMessageBody;
         this.#incarnation = incarnation;
-        const client = isBulk(kind) || !link.urgent.isConnected ? link.client : link.urgent;
+        const client = isBulk(kind) && !isUrgent ? link.client : fastestOf(link);
         isSent = client.oneWay(messageCommand(kind), groupId, encode, message);
+        if (isUrgent && kind === MessageKind.append) {
+          link.window?.add(byteLength(message.batches));
+        }
       }
     } catch (err) {
       // The message exceeds the peer's frame limit, which may differ from this node's. That must not stop the group.
@@ -381,7 +397,9 @@ export class RpcTransport implements RaftTransport {
     request: InspectRequest,
   ): Promise<InspectReply | null> {
     try {
-      const reply = this.#links.to(peer)?.client.call(
+      const link = this.#links.to(peer);
+      const client = link === null ? null : fastestOf(link);
+      const reply = client?.call(
         INSPECT_COMMAND,
         groupId,
         INSPECT_TIMEOUT_MS,
@@ -498,6 +516,10 @@ export class RpcTransport implements RaftTransport {
 
 function hosts(receiver: TransportReceiver | undefined, incarnation: number | undefined): boolean {
   return incarnation === (receiver?.incarnation ?? FIRST_INCARNATION);
+}
+
+function fastestOf({ urgent, client }: MemberLink): RpcClient {
+  return urgent.isConnected ? urgent : client;
 }
 
 function isBulk(kind: MessageKind): boolean {
