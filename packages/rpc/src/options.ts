@@ -116,7 +116,7 @@ export interface ClientOptions extends ConnectionOptions {
    * delay after rejected credentials or certificates. Default: 5000.
    */
   reconnectMaxMs?: number;
-  /** Resolves the host name for each connection attempt, like `dns.lookup`. Default: the system resolver. */
+  /** Resolves the host name for each connection attempt, like `dns.lookup`. Default: the system resolver, with the last good address as a fallback. */
   lookup?: LookupFunction;
   /** The client's credentials. With these, the client rejects a server that does not authenticate it. */
   auth?: ClientCredentials;

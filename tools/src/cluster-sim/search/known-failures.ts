@@ -16,12 +16,6 @@ export interface Finding {
 /** Faults that are not fixed yet. They do not fail a run. After a fix, move the entry to `MUTATIONS`. */
 export const KNOWN_FAILURES: readonly Finding[] = [
   {
-    id: "dead-name-blocks-healthy-members",
-    failure: /^liveness: unavailable during dead-name/u,
-    focus: ["keys", "dead-name", "zones"],
-    seed: 3,
-  },
-  {
     id: "job-discarded-without-running",
     failure:
       /^jobs: (one-attempt job \S+ was acknowledged but never finished(; )?)+(and \d+ more)?$/u,

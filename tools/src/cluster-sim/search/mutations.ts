@@ -17,6 +17,19 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 3,
   },
   {
+    id: "dead-name-blocks-healthy-members",
+    patches: [
+      {
+        file: "rpc/socket/shared-lookup.js",
+        find: "const key =",
+        replace: "return dns.lookup(host, options, done); const key =",
+      },
+    ],
+    failure: /^liveness: unavailable during dead-name/u,
+    focus: ["keys", "dead-name", "zones"],
+    seed: 3,
+  },
+  {
     id: "interrupted-creation-blocks-the-topic",
     patches: [
       {

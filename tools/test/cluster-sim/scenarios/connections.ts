@@ -74,7 +74,9 @@ export const SCENARIOS: Scenarios = {
       for (let round = 0; round < 30; round++) {
         await connectOnce(cluster.node(3));
         const startMs = performance.now();
-        await new Promise((resolve) => void lookup(cluster.node(3).host, {}, resolve));
+        await new Promise((resolve) => {
+          lookup(cluster.node(3).host, {}, resolve);
+        });
         assert.ok(performance.now() - startMs < 200);
         await sleep(1000);
       }
