@@ -1,5 +1,13 @@
 // The recoveries in the guides of services and queues, and the other tools on a service's database.
-import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { ClusterAdmin, startNode, type RunningNode } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
@@ -157,11 +165,11 @@ test("the tools save, verify, recover and repair a service whose rows are only i
   cpSync(join(cwd, "stale.db"), state("1", "state.db"));
   expect((await attempt("log verify 1")).stdout).toContain("the database lacks entries");
   readdirSync(state("1")).forEach((file) => rmSync(state("1", file)));
-  expect((await attempt("log verify 1")).stdout).toContain("no snapshot or database");
+  expect(await dt("log verify 1")).toContain("no snapshot or database");
   expect(await recover()).toContain("unusable here");
 });
 
-test("a backup takes a service from its whole log if its database is corrupt", async () => {
+test("a backup takes a group from its whole log if state.db is corrupt, unreadable or no database", async () => {
   const { cwd, endpoints, options, dt, restore } = await site("shop");
   const add = async (prefix: string): Promise<number> => {
     const served = await Promise.all([1, 2, 3].map((id) => serve(Shop, options(id, prefix + id))));
@@ -178,6 +186,17 @@ test("a backup takes a service from its whole log if its database is corrupt", a
   const [file = ""] = globSync(join(cwd, "old1/2/state/*/state.db"));
   overwrite(file, readFileSync(file).indexOf(NOTE) & ~4095);
   await dt("backup save shop.backup --data old1");
+  const other = file.replace("old1", "old2");
+  const changes = [
+    () => mkdirSync(`${other}-wal`),
+    () => (rmSync(`${other}-wal`, { recursive: true }), writeFileSync(other, NOTE)),
+    () => (rmSync(other), mkdirSync(other)),
+  ];
+  for (const [at, change] of changes.entries()) {
+    change();
+    expect((await dt("log verify old2")).includes("cannot read")).toBe(at === 0);
+    await dt(`backup save ${at}.backup --data old2`);
+  }
   await restore("shop.backup");
   expect(await add("")).toBe(2);
 });

@@ -27,9 +27,10 @@ export async function checkReplicas(
       await using replica = await OfflineReplica.open(view.data, groupId, entry);
       const found = await (entry === null
         ? replica.check(null)
-        : useKind(options, view.data, groupId, entry, (stateMachine) =>
-            replica.check(entry, stateMachine),
-          ));
+        : useKind(options, view.data, groupId, entry, async (stateMachine, openError) => ({
+            ...(await replica.check(entry, stateMachine)),
+            ...(openError !== undefined && { unchecked: messageOf(openError) }),
+          })));
       findings.set(groupId, found);
     } catch (error) {
       // A running node changes its files meanwhile, so the error proves nothing.

@@ -67,13 +67,13 @@ const BUILT_IN: Readonly<Record<string, OfflineKind>> = {
   [FLAT_KIND]: () => ({ stateMachine: KvStateMachine.flat() }),
 };
 
-/** Creates the state machine of a replica in `data` for the duration of `work`. It is undefined for an unknown kind. */
+/** Creates the state machine of a replica in `data` for the duration of `work`. It is undefined for an unknown kind, and for a store that cannot be opened. */
 export async function useKind<T>(
   { kinds, queue, offlineStore }: OfflineOptions,
   { path: dataDir, identity: { nodeId } }: DataDirectory,
   groupId: number,
   entry: GroupEntry,
-  work: (stateMachine: StateMachine | undefined) => Promise<T>,
+  work: (stateMachine: StateMachine | undefined, openError?: unknown) => Promise<T>,
 ): Promise<T> {
   const kind = new Map(Object.entries({ ...kinds, ...queue?.kinds, ...BUILT_IN })).get(entry.kind);
   const path = replicaDirectory(dataDir, groupId, entry.incarnation);
@@ -86,7 +86,14 @@ export async function useKind<T>(
   try {
     const parts = kind?.(groupId, entry, node);
     try {
-      return await work(parts?.stateMachine ?? offlineStore?.(path));
+      let stateMachine: StateMachine | undefined = parts?.stateMachine;
+      try {
+        stateMachine ??= offlineStore?.(path);
+      } catch (error) {
+        // The log may have every entry. If not, the store is the cause.
+        return await work(undefined, error).catch(() => Promise.reject(error));
+      }
+      return await work(stateMachine);
     } finally {
       await parts?.onReplicaClosed?.("closing");
       await parts?.onStopped?.("closing");

@@ -247,6 +247,7 @@ export class OfflineReplica {
       }
     }
     let stored: SnapshotMeta | null = null;
+    let unchecked: string | undefined;
     try {
       if (entry !== null && stateMachine !== undefined && "verifyStore" in stateMachine) {
         stored = await this.storedPosition(entry, stateMachine);
@@ -259,9 +260,8 @@ export class OfflineReplica {
         stateMachine === undefined &&
         !this.#isCovered(await this.storedPosition(entry))
       ) {
-        problems.push(
-          `no snapshot or database has the entries before ${firstIndex}, where the log starts`,
-        );
+        // The kind may keep its store elsewhere.
+        unchecked = `no snapshot or database here has the entries before ${firstIndex}, where the log starts`;
       }
     } catch (error) {
       problems.push(`the database is unusable: ${messageOf(error)}`);
@@ -284,7 +284,7 @@ export class OfflineReplica {
       problems.push(`the replica lacks ${loss?.what ?? "retained entries"}`);
     }
     if (!this.isDamaged) {
-      return { problems };
+      return { problems, ...(unchecked !== undefined && { unchecked }) };
     }
     await this.#skipBefore(retained);
     await this.#examine(entry?.kind === PARTITION_KIND, stored);

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { closeSync, existsSync, mkdtempSync, openSync, readSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -12,10 +12,21 @@ import { DATABASE_FILE, recordsOf } from "./sqlite-backend.ts";
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const CORRUPT = new Set([11, 26]);
 
+/** Tells a corrupt database from another kind's file of the same name. The first pages have the schema. */
+function hasServiceSchema(path: string): boolean {
+  const [descriptor, head] = [openSync(path, "r"), Buffer.alloc(65_536)];
+  try {
+    readSync(descriptor, head);
+  } finally {
+    closeSync(descriptor);
+  }
+  return head.includes("_dt_service") || head.includes("SQLite format 3");
+}
+
 /** Reads the database of any service without its code, and never writes it. Undefined if `directory` has no such database. */
 export function offlineStore(directory: string): OfflineStore | undefined {
   const path = join(directory, DATABASE_FILE);
-  if (!existsSync(path)) {
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) {
     return undefined;
   }
   // Otherwise even a reader creates a write-ahead log, which fails on a read-only volume.
@@ -32,6 +43,9 @@ export function offlineStore(directory: string): OfflineStore | undefined {
     // A corrupt database covers no entries, but the log may have them all. `verifyStore` throws the error.
     if (!CORRUPT.has((error as { errcode: number }).errcode & 0xff)) {
       throw new MethodError(UNAVAILABLE, `cannot read ${path}: ${String(error)}`, { cause: error });
+    }
+    if (!hasServiceSchema(path)) {
+      return undefined;
     }
   }
   const verifyStore = (): void => {
