@@ -65,6 +65,10 @@ export function registerBackupCommands(program: Command, context: CliContext): v
       "--history <id>",
       "history id printed by the first node's restore; required for the other nodes",
     )
+    .option(
+      "--long-revisions",
+      "give the etcd store revisions of 16 digits, if its clients have seen such revisions since the backup",
+    )
     .addOption(outputOption())
     .action((file, options) => restoreCommand(context, file, options));
 }

@@ -13,6 +13,7 @@ interface RestoreOptions {
   readonly node: number;
   readonly members: readonly Member[];
   readonly history?: string;
+  readonly longRevisions?: boolean;
   readonly output: "table" | "json";
 }
 
@@ -35,7 +36,7 @@ export async function restoreCommand(
 
 function describe(
   file: string,
-  { cluster, data, members, node, history: given }: RestoreOptions,
+  { cluster, data, members, node, history: given, longRevisions }: RestoreOptions,
   done: RestoredNode,
 ): string {
   const { history, keys, groups } = done;
@@ -51,7 +52,7 @@ function describe(
   lines.push(`${describeOmissions("not restored", done)}${NEVER_SAVED}`.trimEnd());
   const nodes = members.filter(({ nodeId }) => nodeId !== node);
   if (given === undefined && nodes.length > 0) {
-    const alike = `--cluster ${quote(cluster)} --members ${formatMembers(members)} --history ${history}`;
+    const alike = `--cluster ${quote(cluster)} --members ${formatMembers(members)} --history ${history}${longRevisions === true ? " --long-revisions" : ""}`;
     lines.push(
       "before you start this node, restore the other nodes from the same file:",
       ...nodes.map(

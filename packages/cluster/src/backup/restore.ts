@@ -27,6 +27,8 @@ export interface RestoreOptions extends BackupOptions {
   readonly dataDir: string;
   /** The `history` that the restore of the node with the lowest id returned. Required for the other nodes. */
   readonly history?: string | undefined;
+  /** Gives the etcd store revisions of 16 digits. Set it on every node if clients have seen such revisions since the backup. */
+  readonly longRevisions?: boolean | undefined;
 }
 
 /** The result of `restoreBackup`. `keys` and `revision` describe the config group. */
@@ -70,7 +72,7 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
     digest: scan.digest,
     cluster: clusterId,
     members,
-    groups: [...placed, ...flat],
+    groups: [...placed, ...flat, ...(options.longRevisions === true ? ["longRevisions"] : [])],
   };
   const historyId =
     options.history === undefined
@@ -126,7 +128,8 @@ function groupsOf(
     const edit = entry === null ? (key: string) => restoredValue(placed, key) : undefined;
     const renew = (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> => {
       if (tree !== null) {
-        const isShort = hasShortRevisions(isFlat, level, tree.highestRevision);
+        const isShort =
+          options.longRevisions !== true && hasShortRevisions(isFlat, level, tree.highestRevision);
         return moveRevisions(chunks, distanceOf(tree, historyId, isShort), level, edit);
       }
       const isEmptied = partition !== null && saved.parts.length === 1;

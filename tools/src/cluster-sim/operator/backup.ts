@@ -47,7 +47,11 @@ export async function saveBackup(cluster: Cluster, isOffline: boolean): Promise<
 }
 
 /** Replaces all disks. The addresses stay, so that clients continue. */
-export async function restoreBackup(cluster: Cluster, { file, startMs }: Backup): Promise<void> {
+export async function restoreBackup(
+  cluster: Cluster,
+  { file, startMs }: Backup,
+  moreFlags: string = "",
+): Promise<void> {
   const { world, terminal, machines, losses } = cluster;
   await Promise.all(machines.map((machine) => machine.stop()));
   await cluster.untilHealed();
@@ -57,7 +61,7 @@ export async function restoreBackup(cluster: Cluster, { file, startMs }: Backup)
     machines.forEach((machine, at) => (machine.nodeId = at + 1));
   }
   cluster.initialMembers = [...machines];
-  let flags = `--data ${DATA_DIR} --cluster ${CLUSTER_ID} --members ${machines.map(({ member }) => member).join()} -o json`;
+  let flags = `--data ${DATA_DIR} --cluster ${CLUSTER_ID} --members ${machines.map(({ member }) => member).join()} -o json ${moreFlags}`;
   for (const machine of machines) {
     machine.disk = new Disk(world);
     machine.disk.install(file, terminal.disk.file(file).content());

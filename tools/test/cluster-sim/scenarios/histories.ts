@@ -43,12 +43,12 @@ export const SCENARIOS: Scenarios = {
       });
       await sleep(5000);
       let last = { term: 0, revision: 0 };
-      const check = async (): Promise<void> => {
+      const check = async (isShort = true): Promise<void> => {
         const raft = cluster.client();
         const revision = await new KvClient(raft, { groupId, flat: true }).put("key", "value");
         const { term } = await new RaftAdmin(raft, groupId).status();
         assert.ok(term > last.term, `term ${term} after ${last.term}`);
-        assert.ok(revision > last.revision && revision < 1e14, `revision ${revision}`);
+        assert.ok(revision > last.revision && revision < 1e14 === isShort, `revision ${revision}`);
         last = { term, revision };
       };
       await check();
@@ -61,6 +61,10 @@ export const SCENARIOS: Scenarios = {
       await check();
       await lose(cluster, cluster.machines.slice(1));
       await check();
+      // The recovery has put the term ahead of the clock.
+      last.term = 0;
+      await inProcess(restoreBackup(cluster, first, "--long-revisions"));
+      await check(false);
     }),
 
   "a recreated topic starts a history above those of deleted and lost ones": scripted(
