@@ -32,6 +32,8 @@ import { storeCommand } from "./raft/store-bench.ts";
 import { workersCommand } from "./raft/workers-bench.ts";
 import { formatComparison } from "./peers/comparison.ts";
 import { compareFailoverCommand } from "./peers/compare-failover.ts";
+import { compareSilenceCommand } from "./network/compare-silence.ts";
+import { linksCommand } from "./network/links-bench.ts";
 
 /** Adds the `bench` command and its workloads to a program. */
 export function registerBenchCommands(program: Command): void {
@@ -56,6 +58,7 @@ export function registerBenchCommands(program: Command): void {
     liveReadsCommand(),
     loadCommand(),
     zonesCommand(),
+    linksCommand(),
     metricsCommand(),
     compareCommand(),
     crashCommand(),
@@ -116,6 +119,7 @@ function compareCommand(): Command {
     .description("compare dt with another system in the same run")
     .addCommand(etcd)
     .addCommand(compareFailoverCommand())
+    .addCommand(compareSilenceCommand())
     .addCommand(compareGrpcCommand())
     .addCommand(compareNatsCommand())
     .addCommand(compareRedisCommand())

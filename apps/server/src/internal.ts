@@ -35,3 +35,4 @@ export { sourceOf, SpringOrder, type SpringDocument } from "./documents/spring-o
 export { type Grouping, byApplication, byProfile, stemOf } from "./documents/spring-profiles.ts";
 export { type Tree, type TreeProblem, countLeaves } from "./documents/tree.ts";
 export { TREE_FORMATS, type TreeFormat, writeTree } from "./documents/write-tree.ts";
+export { SERVER_PROGRAM } from "./local-cluster/node-process.ts";

@@ -14,7 +14,7 @@ const TIMEOUT_MS = 60_000;
 const KEY = "bench/failover";
 const VALUE = Buffer.alloc(256);
 
-interface FailoverOptions extends WarmUp {
+export interface FailoverOptions extends WarmUp {
   readonly rounds: number;
   readonly directory: string;
 }
@@ -63,6 +63,7 @@ export async function compareFailover(options: FailoverOptions): Promise<Failove
       beforeMs,
       () => target.kv.put(KEY, VALUE),
       async () => (await target.cluster?.leader())?.pid,
+      (pid) => process.kill(pid, "SIGKILL"),
     );
   };
   const measurePeer = async (): Promise<number> => {
@@ -71,6 +72,7 @@ export async function compareFailover(options: FailoverOptions): Promise<Failove
       beforeMs,
       () => etcd.put(KEY, VALUE),
       () => etcd.leaderPid(),
+      (pid) => process.kill(pid, "SIGKILL"),
     );
   };
   const [ours = [], peer = []] = await runRounds(rounds, [measureOurs, measurePeer], (run) =>
@@ -89,10 +91,11 @@ export async function compareFailover(options: FailoverOptions): Promise<Failove
  * Returns the time from the kill until a put that started after it is acknowledged. Puts start on a schedule, so that the
  * timeout of a lost one does not count.
  */
-async function measureGap(
+export async function measureGap<Leader>(
   beforeMs: number,
   put: () => Promise<unknown>,
-  leaderPid: () => Promise<number | undefined>,
+  findLeader: () => Promise<Leader | undefined>,
+  kill: (leader: Leader) => unknown,
 ): Promise<number> {
   let killedMs = Infinity;
   let gapMs: number | undefined;
@@ -106,12 +109,12 @@ async function measureGap(
     );
   }, INTERVAL_MS);
   await pause(beforeMs);
-  const pid = await poll<number>(
+  const leader = await poll<Leader>(
     TIMEOUT_MS,
     50,
-    async () => (await leaderPid()) ?? new Error("no leader"),
+    async () => (await findLeader()) ?? new Error("no leader"),
   );
-  process.kill(pid, "SIGKILL");
+  await kill(leader);
   killedMs = performance.now();
   return await poll<number>(
     TIMEOUT_MS,

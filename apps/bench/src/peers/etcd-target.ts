@@ -5,6 +5,7 @@ import { freePorts } from "@dt/raft/testing";
 import type { Client } from "@grpc/grpc-js";
 import { grpc } from "./grpc.ts";
 import { poll } from "../harness/wait.ts";
+import type { Host } from "../network/hosts.ts";
 import { PeerServers } from "./peer-servers.ts";
 
 const READY_TIMEOUT_MS = 15_000;
@@ -18,7 +19,7 @@ interface PutRequest {
   readonly value: Buffer;
 }
 
-/** An etcd cluster on loopback with default settings, which sync every write. It is accessed over gRPC. */
+/** An etcd cluster that syncs every write, by default on loopback. It is accessed over gRPC. */
 export class EtcdTarget extends PeerServers {
   readonly #clients: Client[] = [];
   readonly #watching: Client[] = [];
@@ -28,9 +29,14 @@ export class EtcdTarget extends PeerServers {
   /** The client addresses of all nodes, separated by commas. */
   endpoints = "";
 
-  static open(nodes: number, directory: string): Promise<EtcdTarget> {
+  static open(
+    nodes: number,
+    directory: string,
+    hosts: readonly Host[] = [],
+    flags: string[] = [],
+  ): Promise<EtcdTarget> {
     const target = new EtcdTarget(directory, "etcd");
-    return target.started(target.#start(nodes));
+    return target.started(target.#start(nodes, hosts, flags));
   }
 
   put(key: string, value: Buffer): Promise<void> {
@@ -74,14 +80,19 @@ export class EtcdTarget extends PeerServers {
     }
   }
 
-  async #start(nodes: number): Promise<void> {
-    const addresses = (await freePorts(nodes * 2)).map((port) => `127.0.0.1:${port}`);
+  async #start(nodes: number, hosts: readonly Host[], flags: string[]): Promise<void> {
+    const addresses = (await freePorts(nodes * 2)).map(
+      (port, i) => `${hosts[i % nodes]?.address ?? "127.0.0.1"}:${port}`,
+    );
     const names = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
     const peerUrl = (i: number) => `http://${addresses[nodes + i]}`;
     const clientUrl = (i: number) => `http://${addresses[i]}`;
     const initialCluster = names.map((name, i) => `${name}=${peerUrl(i)}`).join(",");
     for (const [i, name] of names.entries()) {
-      this.spawn("etcd", [
+      const host = hosts[i];
+      this.spawn(host ? "nsenter" : "etcd", [
+        host ? [...host.enter, "etcd"] : [],
+        flags,
         ["--name", name],
         ["--data-dir", join(this.scratch.path, name)],
         ["--listen-client-urls", clientUrl(i)],

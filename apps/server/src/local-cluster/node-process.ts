@@ -6,7 +6,7 @@ import { NODE_VARIABLES } from "../config/overrides.ts";
 import { isServingMessage, LAUNCHED_VARIABLE } from "../process/launcher.ts";
 import { SERVER_ENVIRONMENT, serverNodeFlags } from "../process/node-flags.ts";
 
-const MAIN = fileURLToPath(new URL("../main.js", import.meta.url));
+export const SERVER_PROGRAM: string = fileURLToPath(new URL("../main.js", import.meta.url));
 const OUTPUT_TAIL_CHARACTERS = 2000;
 const COMMAND_NOT_RUN = 127;
 
@@ -35,7 +35,7 @@ export class NodeProcess {
   readonly #options: NodeProcessOptions;
 
   constructor(options: NodeProcessOptions) {
-    const { configFile, logFile, nodeFlags = [], program = MAIN } = options;
+    const { configFile, logFile, nodeFlags = [], program = SERVER_PROGRAM } = options;
     const log = openSync(logFile, "a");
     try {
       const flags = [...serverNodeFlags(), ...nodeFlags];
