@@ -148,6 +148,7 @@ export class RaftClient {
     this.#watch = new MemberWatch(
       {
         routes: () => this.#router.routes(),
+        onStatus: (reply) => this.#links.noteTimeouts(reply),
         onMember: (endpoint) => void this.#links.learn(endpoint),
         onGone: (name) => this.#forget(name),
         learned: () => this.#links.learned(),
@@ -173,7 +174,7 @@ export class RaftClient {
    * - The `RpcError` of a coded rejection. If the group rejected the call, `code` is the group's,
    *   such as DT_RAFT_NO_SPACE.
    *
-   * Each attempt of a session or idempotent call gets a quarter of the deadline, and at most 2.5 seconds.
+   * A session or idempotent call leaves a silent node as soon as another node leads.
    * Any other write waits for its response until the deadline.
    */
   call<A, T>(
@@ -252,8 +253,8 @@ export class RaftClient {
    * `mayHaveExecuted` refers to the last attempt.
    *
    * For a request stream, `request` returns a new iterable for each attempt, and requests of an earlier
-   * attempt may have been executed. The client pings an idle connection every second, and leaves a node
-   * that is silent for 2 seconds.
+   * attempt may have been executed. A stream leaves a silent node as soon as another node leads, or when a ping
+   * has had no response for 2 seconds.
    */
   stream<D extends ServiceDefinition, K extends StreamingKey<D>>(
     method: ServiceMethod<D, K>,

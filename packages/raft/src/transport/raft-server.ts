@@ -529,7 +529,11 @@ export class RaftServer {
     const groups = asked
       .filter((group) => group !== null)
       .map((group) => ({
-        status: { ...group.status(), incarnation: group.incarnation },
+        status: {
+          ...group.status(),
+          incarnation: group.incarnation,
+          electionTimeoutMs: group.options.electionTimeoutMinMs,
+        },
         leader: group.leader(),
       }));
     const reply = toStatusReply(

@@ -38,6 +38,7 @@ export class Connection extends Caller implements api.Connection {
   readonly #deps: ConnectionDeps;
   readonly #callChain: CallChain | null;
   readonly #pipeline: Pipeline;
+  readonly #reader: SocketReader;
   readonly #lifecycle: Lifecycle;
   /** The pending results of `allowsLater`. Created lazily. */
   #decisions: OrderedQueue | null = null;
@@ -64,6 +65,7 @@ export class Connection extends Caller implements api.Connection {
     this.#pipeline = new Pipeline(deps, this, () => this.#lifecycle.onIdle(), events);
     const reader = new SocketReader(deps, this.#pipeline, events, (error) => this.destroy(error));
     this.#lifecycle = new Lifecycle(deps, this.#pipeline, reader, () => deps.onLeaving(this));
+    this.#reader = reader;
     reader.start();
   }
 
@@ -86,6 +88,10 @@ export class Connection extends Caller implements api.Connection {
 
   get bufferedBytes(): number {
     return this.#pipeline.out.bufferedBytes;
+  }
+
+  get receivedMs(): number {
+    return this.#reader.receivedMs;
   }
 
   get pendingCalls(): number {

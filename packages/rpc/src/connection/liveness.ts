@@ -77,6 +77,10 @@ export class Liveness implements DeadlineEntry {
     wheel.add(this, this.#lastReceivedMs + this.#waitMs);
   }
 
+  get receivedMs(): number {
+    return this.#lastReceivedMs;
+  }
+
   /** Records a received chunk. `nowMs` is a performance.now() time. */
   onChunk(byteCount: number, endsFrame: boolean, nowMs: number): void {
     if (!endsFrame) {

@@ -74,6 +74,10 @@ export class SocketReader {
     this.#socket.resume();
   }
 
+  get receivedMs(): number {
+    return this.#liveness.receivedMs;
+  }
+
   /** Stops processing chunks and checking liveness. */
   stop(): void {
     this.#liveness.stop();

@@ -21,6 +21,7 @@ import { type JsonCall, rpcDefinition } from "../definition/rpc-definition.ts";
 import { decodeValue } from "../definition/values.ts";
 import { BLOCKED, checker, INPUT, MethodError, SHARD, UNSUPPORTED } from "../errors.ts";
 import type { CallOptions, ConnectOptions, WatchOptions } from "./options.ts";
+import { REPORT_MS } from "../watchdog/protocol.ts";
 
 const RETRY_MS = 50;
 const CONNECT_RETRY_MS = 200;
@@ -150,8 +151,16 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
     input,
     { timeoutMs, signal, replica = false, stale = false },
   ) => {
+    const minSilenceMs = reportWaitMs(timeoutMs ?? raft.timeoutMs);
     if (kind === "write") {
-      const options = { session: true, timeoutMs, signal, isEarlyRejection, slowCode: BLOCKED };
+      const options = {
+        session: true,
+        timeoutMs,
+        signal,
+        isEarlyRejection,
+        slowCode: BLOCKED,
+        minSilenceMs,
+      };
       return raft.call(command, groupId + shard, writeText, input, decodeValue, options);
     }
     const linearizable = replica ? ReadMode.replica : ReadMode.leader;
@@ -162,6 +171,7 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
       timeoutMs,
       signal,
       slowCode: BLOCKED,
+      minSilenceMs,
     };
     return raft.call(command, groupId + shard, writeText, request, decodeValue, options);
   };
@@ -200,7 +210,12 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
         created.add(shard);
       }
       const request = String.fromCodePoint(ReadMode.leader) + input;
-      const options = { timeoutMs, reopenMs: timeoutMs, signal };
+      const options = {
+        timeoutMs,
+        reopenMs: timeoutMs,
+        signal,
+        minSilenceMs: reportWaitMs(Infinity),
+      };
       return raft.stream(
         { command, encode: writeText, decode: readText },
         groupId + shard,
@@ -210,6 +225,11 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
     },
     close: () => raft.close(),
   };
+}
+
+/** A node that a call blocks needs time to tell the other members. An earlier retry would block one of them too. */
+function reportWaitMs(timeoutMs: number): number {
+  return Math.min(Math.max(timeoutMs / 4, REPORT_MS + 100), 4 * REPORT_MS);
 }
 
 export async function described(service: string, response: Promise<unknown>): Promise<Description> {

@@ -11,7 +11,7 @@ export interface BacklogEvents {
 }
 
 /**
- * Queues calls while their connection is at its flow control limit. They are sent in start order as
+ * Queues calls while their connection is at its flow control limit, or their leader is suspected. They are sent in start order as
  * other calls complete.
  */
 export class Backlogs {
@@ -44,7 +44,7 @@ export class Backlogs {
         const routes = [...this.#due];
         this.#due.clear();
         for (const each of routes) {
-          this.#drain(each);
+          this.drain(each);
         }
       });
     }
@@ -67,7 +67,7 @@ export class Backlogs {
       for (const call of route.backlog.takeExpired(nowMs)) {
         this.#events.onExpired(call);
       }
-      this.#drain(route);
+      this.drain(route);
       count += route.backlog.count;
     }
     if (count === 0) {
@@ -75,7 +75,7 @@ export class Backlogs {
     }
   }
 
-  #drain({ backlog }: GroupRoute): void {
+  drain({ backlog }: GroupRoute): void {
     this.#isFull = false;
     while (!this.#isFull) {
       const call = backlog.shift();

@@ -46,6 +46,8 @@ export interface CallOptions {
   readonly isEarlyRejection?: ((error: RpcError) => boolean) | undefined;
   /** A node that asks for a retry with this code knows that the call is slow. It then gets the rest of the timeout. @internal */
   readonly slowCode?: string | undefined;
+  /** How long a node must be silent before the call moves, for a call that may itself have blocked the node. @internal */
+  readonly minSilenceMs?: number | undefined;
   /** Called with the responding node just before the call resolves. If it throws, the call rejects with that error. */
   readonly onResponse?: ((responder: Responder) => void) | undefined;
   /** The earlier name of `onResponse`. Ignored if both are set. */

@@ -14,7 +14,7 @@ import {
   type NodeSeeker,
 } from "./client-call.ts";
 import { LeaderSearch } from "../discovery/leader-search.ts";
-import { LeaderWatch } from "../discovery/leader-watch.ts";
+import { SilenceWatch } from "../discovery/silence-watch.ts";
 import type { Endpoint, Link } from "../discovery/link.ts";
 import type { Links } from "../discovery/links.ts";
 import type { LocalReplicas } from "../discovery/local-replicas.ts";
@@ -45,12 +45,12 @@ export interface NodeKnowledge {
 
 /** Routes each call to its group's leader, and decides whether to retry, redirect or fail a failed attempt. */
 export class CallRouter implements CallOwner {
+  readonly silences: SilenceWatch;
   readonly #links: Links;
   readonly #nodes: NodeKnowledge;
   readonly #maxWaitingCalls: number;
   readonly #routes = new Map<number, GroupRoute>();
   readonly #search: LeaderSearch;
-  readonly #watch: LeaderWatch;
   readonly #backlogs: Backlogs;
   #lastRoute: GroupRoute | null = null;
   #isClosed = false;
@@ -62,6 +62,7 @@ export class CallRouter implements CallOwner {
     this.#maxWaitingCalls = maxWaitingCalls;
     this.#search = new LeaderSearch({
       links: () => links.all(),
+      electionTimeoutMs: () => links.electionTimeoutMs,
       onNode: (endpoint) => links.learn(endpoint),
       onStatus: (reply) => nodes.onStatus(reply),
       onSilent: (link) => nodes.onSilent(link),
@@ -73,11 +74,18 @@ export class CallRouter implements CallOwner {
       onExpired: (waiter) => this.#onExpired(waiter),
       onNoGroup: (waiter) => this.#rejectGroup(waiter),
     });
-    this.#watch = new LeaderWatch(links, () => this.#routes.values());
+    this.silences = new SilenceWatch({
+      electionTimeoutMs: () => links.electionTimeoutMs,
+      search: (seeker) => this.#search.wait(seeker),
+      onUnresponsive: (link) => this.leave(link),
+    });
     this.#backlogs = new Backlogs({
       routes: () => this.#routes.values(),
       onTurn: (call) => this.#dispatchAgain(call),
-      onExpired: (call) => this.#giveUp(call, notSent(call)),
+      onExpired: (call) =>
+        call.route.leader?.isSuspected === true
+          ? this.#expire(call)
+          : this.#giveUp(call, notSent(call)),
     });
   }
 
@@ -112,8 +120,8 @@ export class CallRouter implements CallOwner {
       this.#expire(call);
     } else if (leader === null) {
       this.#awaitLeader(call);
-    } else if (backlog.count > 0) {
-      // Do not overtake queued calls.
+    } else if (backlog.count > 0 || leader.isSuspected) {
+      // Do not overtake queued calls. A write to a silent node would have an unknown outcome.
       this.#awaitRoom(call);
     } else {
       this.#start(call, leader, call.timeoutMs);
@@ -183,9 +191,11 @@ export class CallRouter implements CallOwner {
     const isOver = isHanging && call.deadlineMs - performance.now() < 1;
     if (isOver || (error.mayHaveExecuted && !call.isRepeatable)) {
       this.#giveUp(call, error);
-      return;
+    } else if (isHanging && route.leader?.isSuspected === false) {
+      this.#dispatchAgain(call);
+    } else {
+      this.#awaitLeader(call);
     }
-    this.#awaitLeader(call);
   }
 
   #avoid({ route, options }: ClientCall, link: Link | null): void {
@@ -251,11 +261,13 @@ export class CallRouter implements CallOwner {
     return route.leader !== null;
   }
 
-  /** Stops routing to a node that is no longer a member. */
+  /** Stops routing to a node that is unresponsive or no longer a member. */
   leave(link: Link): void {
     for (const route of this.#routes.values()) {
       if (route.leader === link) {
         route.leader = null;
+        // The queued calls join the search before later ones do.
+        this.#backlogs.drain(route);
       }
     }
   }
@@ -264,7 +276,7 @@ export class CallRouter implements CallOwner {
   close(): void {
     this.#isClosed = true;
     this.#search.close();
-    this.#watch.close();
+    this.silences.close();
     this.#backlogs.close();
     for (const route of this.#routes.values()) {
       for (const waiter of [...route.takeWaiting(), ...route.backlog.takeExpired(Infinity)]) {
@@ -279,15 +291,12 @@ export class CallRouter implements CallOwner {
     const { client } = link;
     const { command, route, encode, argument, abort } = call;
     call.attemptMs = remainingMs;
-    const hasEnd = remainingMs < Infinity;
-    call.startedMs = hasEnd ? call.deadlineMs - remainingMs : performance.now();
-    // A retryable call does not wait for an unresponsive node, because another node may be leader by now. A node
-    // that timed out once but still claims leadership is busy, and gets the rest of the timeout.
-    call.mayMove = call.isRepeatable && call.lateLink !== link;
-    const isHurried = call.mayMove && command === SESSION_CALL_COMMAND;
+    // A node that timed out once but still claims leadership is busy, and gets the rest of the timeout.
+    const isHurried =
+      command === SESSION_CALL_COMMAND && call.isRepeatable && call.lateLink !== link;
     const attemptMs = isHurried ? call.patientMs : remainingMs;
     const { connection } = client;
-    this.#watch.onStart();
+    this.silences.onStart(link, connection);
     let parent: CallParent | null = null;
     if ((call.options?.onResponse ?? call.options?.onAnswer) !== undefined && connection !== null) {
       const { clusterId, nodeId } = connection.peer;
@@ -315,6 +324,8 @@ export class CallRouter implements CallOwner {
       this.#expire(call);
     } else if (leader === null) {
       this.#awaitLeader(call);
+    } else if (leader.isSuspected) {
+      this.#backlogs.putFirst(call);
     } else {
       this.#start(call, leader, remainingMs);
     }
@@ -346,7 +357,7 @@ export class CallRouter implements CallOwner {
   #followHint(call: ClientCall, link: Link | null, error: RpcError): void {
     const { route } = call;
     this.#takeHint(route, link, error);
-    if (call.attempts % MAX_HOPS === 0) {
+    if (call.attempts % MAX_HOPS === 0 || route.leader?.isSuspected === true) {
       route.leader = null;
     }
     this.#dispatchAgain(call);

@@ -104,8 +104,6 @@ test("closing the client preserves an unknown outcome", async () => {
 
 test("a call without a timeout waits no longer for one node than other calls", () => {
   const { call } = started(Infinity);
-  call.startedMs = 1000;
-  call.mayMove = true;
-  expect(call.isImpatient(1500)).toBe(false);
-  expect(call.isImpatient(5000)).toBe(true);
+  expect(call.mayLeave(500, false)).toBe(false);
+  expect(call.mayLeave(500, true)).toBe(true);
 });

@@ -19,7 +19,7 @@ export interface CallOwner {
   onRoom(route: GroupRoute): void;
 }
 
-/** A node gets this fraction of a retryable call's timeout, clamped to these limits, before another node is tried. */
+/** A node gets at most this fraction of a retryable call's timeout, clamped to these limits, before another node is tried. */
 const ATTEMPT_PART = 4;
 const MIN_ATTEMPT_MS = 200;
 const MAX_ATTEMPT_MS = 2500;
@@ -50,12 +50,8 @@ export class ClientCall implements CallCompletion {
   lateLink: Link | null = null;
   /** The call's remaining time when the attempt started. */
   attemptMs: number;
-  /** When the attempt started, in performance.now() time. */
-  startedMs = 0;
   /** The call's position in its `CallQueue`. */
   queueSlot = -1;
-  /** The call may move to another node if the current one is unresponsive. */
-  mayMove = false;
   lastError: RpcError | null = null;
   /** An attempt may have been executed. */
   isAmbiguous = false;
@@ -104,9 +100,17 @@ export class ClientCall implements CallCompletion {
     return Math.min(this.attemptMs, Math.max(MIN_ATTEMPT_MS, partMs));
   }
 
-  /** Whether the attempt has waited long enough to move. `nowMs` is in performance.now() time. */
-  isImpatient(nowMs: number): boolean {
-    return this.mayMove && this.startedMs + this.patientMs <= nowMs;
+  /** Whether the attempt can leave a silent node although no other leader is known. */
+  get takesAnyMember(): boolean {
+    return this.options?.anyMember === true && this.lateLink !== this.link;
+  }
+
+  /** Whether the attempt may leave a node whose ping is `lateMs` late. A call with a short timeout does not wait until it is overdue. */
+  mayLeave(lateMs: number, isOverdue: boolean): boolean {
+    const { slowCode, minSilenceMs = 0 } = this.options ?? {};
+    const isKnownSlow = slowCode !== undefined && this.lateLink === this.link;
+    const isDue = (isOverdue || lateMs >= this.patientMs) && lateMs >= minSilenceMs;
+    return this.isRepeatable && !isKnownSlow && isDue;
   }
 
   onNote(note: Buffer): void {
@@ -127,9 +131,6 @@ export class ClientCall implements CallCompletion {
       this.#end();
       this.#resolve(Promise.reject(error));
       return;
-    }
-    if (this.link !== null) {
-      this.link.responses++;
     }
     this.#end();
     this.#resolve(value);
@@ -179,7 +180,7 @@ export class ClientCall implements CallCompletion {
   }
 }
 
-/** A stream that is waiting for a node. */
+/** A stream that is waiting for a node, or the search for a silent node's successor. */
 export interface NodeSeeker {
   readonly route: GroupRoute;
   /** In performance.now() time. */

@@ -7,13 +7,15 @@ import type { GroupStatus } from "../../gen/raft.ts";
 
 const PROBE_TIMEOUT_MS = 1000;
 const FIRST_PAUSE_MS = 15;
-const LONGEST_PAUSE_MS = 250;
+/** The fewest queries per election timeout. */
+const QUERIES_PER_ELECTION = 6;
 /** How long all nodes must deny having a group before it counts as missing. The group may still be starting. */
 const NO_GROUP_MS = 500;
 
 export interface LeaderSearchEvents extends GroupQueriesEvents {
   /** The nodes to query. */
   links(): Link[];
+  electionTimeoutMs(): number;
   /** Adds a node that may be new. Returns true if it was. */
   onNode(endpoint: Endpoint): boolean;
   /** See `MemberWatch.isAbandoned`. */
@@ -101,7 +103,7 @@ export class LeaderSearch {
       if (named.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
         continue;
       }
-      await this.#pause(Math.min(pauseSince(startMs), msToDeadline(route)));
+      await this.#pause(Math.min(pauseSince(startMs, this.#events), msToDeadline(route)));
     }
     route.isSearching = false;
   }
@@ -158,7 +160,7 @@ export class LeaderSearch {
       this.#stops.add(stop);
       // The others can elect a leader while the round waits for a failed node.
       const askAgain = async (link: Link): Promise<void> => {
-        await this.#pause(pauseSince(startMs));
+        await this.#pause(pauseSince(startMs, this.#events));
         const response = isOver ? null : await this.#ask(link, route.groupId).catch(() => null);
         if (isOver || response === null) {
           return;
@@ -227,9 +229,11 @@ export class LeaderSearch {
 }
 
 /** The pause between two queries grows with the age of the search, so it prolongs an outage only by a fraction. */
-function pauseSince(startMs: number): number {
+function pauseSince(startMs: number, events: LeaderSearchEvents): number {
   const pauseMs = Math.max(FIRST_PAUSE_MS, (performance.now() - startMs) / 3);
-  return Math.min(pauseMs, LONGEST_PAUSE_MS) * (0.5 + Math.random());
+  return (
+    Math.min(pauseMs, events.electionTimeoutMs() / QUERIES_PER_ELECTION) * (0.5 + Math.random())
+  );
 }
 
 function msToDeadline(route: GroupRoute): number {

@@ -1,4 +1,4 @@
-import { RpcClient, type ClientDeps, type ClientOptions } from "@dt/rpc";
+import { RpcClient, type ClientDeps, type ClientOptions, type Connection } from "@dt/rpc";
 import { addressText } from "../../core/membership/address-text.ts";
 
 /** The network address of a node. */
@@ -14,8 +14,12 @@ export class Link {
   readonly endpoint: Endpoint;
   readonly name: string;
   readonly client: RpcClient;
-  /** The number of responses received, used to detect an unresponsive node. */
-  responses = 0;
+  /** The connection on which a call or stream has started since the last ping. */
+  usedSincePing: Connection | null = null;
+  /** The connection on which a ping is late. */
+  suspected: Connection | null = null;
+  /** How long a ping is expected to take. */
+  roundTripMs = 0;
   /** Whether the node has reported the client's zone. */
   isLocal = false;
 
@@ -38,5 +42,9 @@ export class Link {
       },
       deps,
     );
+  }
+
+  get isSuspected(): boolean {
+    return this.suspected !== null && this.suspected === this.client.connection;
   }
 }

@@ -1,13 +1,19 @@
 import type { ClientDeps, ClientTls, RpcClient } from "@dt/rpc";
 import { Capability } from "@dt/rpc/internal";
+import type { StatusReply } from "../../gen/raft.ts";
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 
 /** How long in-flight calls on a replaced link may take to complete. */
 const LEAVE_MS = 10_000;
+/** The range of election timeouts that a client follows. It assumes the longest until a node reports one, which 0.5.0 does not. */
+const MIN_ELECTION_MS = 150;
+const MAX_ELECTION_MS = 1500;
 
 /** The nodes known to a client, both configured and discovered. */
 export class Links {
+  /** Sets the pace of pings and leader searches. */
+  electionTimeoutMs: number = MAX_ELECTION_MS;
   #options: LinkOptions;
   readonly #deps: ClientDeps;
   readonly #links = new Map<string, Link>();
@@ -28,6 +34,14 @@ export class Links {
     for (const endpoint of endpoints) {
       this.#configured.add(addressText(endpoint));
       this.to(endpoint);
+    }
+  }
+
+  /** Adopts the shortest election timeout in a node's status. */
+  noteTimeouts({ groups }: StatusReply): void {
+    const timeouts = new Set(groups.flatMap(({ electionTimeoutMs }) => electionTimeoutMs ?? []));
+    if (timeouts.size > 0) {
+      this.electionTimeoutMs = Math.max(MIN_ELECTION_MS, Math.min(MAX_ELECTION_MS, ...timeouts));
     }
   }
 
@@ -125,7 +139,7 @@ export class Links {
 
   /**
    * Returns the next connected node in round-robin order, or null. Prefers `members`, then nodes that are not
-   * `avoided`, and then nodes other than `last`. A node in the client's zone counts like `last`, because a healthy one would
+   * `avoided` or suspected, and then nodes other than `last`. A node in the client's zone counts like `last`, because a healthy one would
    * have been chosen before.
    */
   nextConnected(
@@ -145,7 +159,7 @@ export class Links {
       if (link?.client.isConnected === true) {
         const rank =
           (members?.has(link.name) === true ? 4 : 0) +
-          (avoided?.has(link) === true ? 0 : 2) +
+          (avoided?.has(link) === true || link.isSuspected ? 0 : 2) +
           (link === last || link.isLocal ? 0 : 1);
         if (rank > bestRank) {
           [best, bestRank, bestAt] = [link, rank, at];

@@ -7,6 +7,7 @@ import { startsHistory } from "../../core/history.ts";
 
 export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;
+  onStatus(reply: StatusReply): void;
   /** A member was reported. */
   onMember(endpoint: Endpoint): void;
   /** The endpoint has not belonged to any group for a full interval. */
@@ -80,6 +81,7 @@ export class MemberWatch {
 
   /** Updates the membership from a node's status. */
   note(reply: StatusReply): void {
+    this.#events.onStatus(reply);
     for (const group of reply.groups) {
       const { groupId, configuration, configurationIndex } = group;
       const known = this.#membersOf.get(groupId);

@@ -17,7 +17,7 @@ import { isWorthReopening } from "../call/retry-rules.ts";
 import { StreamAttempt, type AttemptOwner } from "./stream-attempt.ts";
 import type { StreamMethod } from "./stream-method.ts";
 import type { StreamOptions } from "./stream-options.ts";
-import { STREAM_RESPONSE_MS } from "./stream-watch.ts";
+import { PING_TIMEOUT_MS } from "../discovery/ping.ts";
 
 /** Backoff before reopening an interrupted stream. */
 const FIRST_PAUSE_MS = 50;
@@ -97,6 +97,10 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     );
   }
 
+  get minSilenceMs(): number {
+    return this.#options.minSilenceMs ?? 0;
+  }
+
   start(): void {
     const { signal } = this.#options;
     if (signal?.aborted === true) {
@@ -164,7 +168,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     this.#host.onOpened(attempt);
     const leftMs = Math.max(1, this.deadlineMs - performance.now());
     try {
-      attempt.open(this.route.groupId, request, Math.min(leftMs, STREAM_RESPONSE_MS));
+      attempt.open(this.route.groupId, request, Math.min(leftMs, PING_TIMEOUT_MS));
     } catch (error) {
       // For example, the requests are not iterable.
       this.#host.onClosed(attempt);
@@ -332,5 +336,5 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
 
 function silence(given: RpcError): RpcError {
   const wasSent = given.mayHaveExecuted;
-  return new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs: STREAM_RESPONSE_MS, wasSent });
+  return new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs: PING_TIMEOUT_MS, wasSent });
 }

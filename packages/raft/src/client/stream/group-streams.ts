@@ -7,7 +7,6 @@ import type { Link } from "../discovery/link.ts";
 import type { StreamAttempt } from "./stream-attempt.ts";
 import { streamMethod, type GivenMethod } from "./stream-method.ts";
 import type { StreamOptions } from "./stream-options.ts";
-import { StreamWatch } from "./stream-watch.ts";
 
 /** The interval at which streams follow changes of the local replica. */
 const RELOCATE_MS = 500;
@@ -15,7 +14,6 @@ const RELOCATE_MS = 500;
 /** A client's open streams. */
 export class GroupStreams implements StreamHost {
   readonly #router: CallRouter;
-  readonly #watch = new StreamWatch();
   readonly #open = new Set<GroupStream>();
   readonly #timer: NodeJS.Timeout | undefined;
 
@@ -67,11 +65,11 @@ export class GroupStreams implements StreamHost {
   }
 
   onOpened(attempt: StreamAttempt): void {
-    this.#watch.add(attempt);
+    this.#router.silences.addStream(attempt);
   }
 
   onClosed(attempt: StreamAttempt): void {
-    this.#watch.remove(attempt);
+    this.#router.silences.removeStream(attempt);
   }
 
   onOver(stream: GroupStream): void {

@@ -2,7 +2,6 @@
 import { encodeNothing, messageOf } from "@dt/codec/internal";
 import {
   MessagePump,
-  PING_COMMAND,
   sourceOf,
   type CallCompletion,
   type Connection,
@@ -10,11 +9,15 @@ import {
   type Stream,
   type StreamConsumer,
 } from "@dt/rpc";
-import { HANGING } from "../call/client-call.ts";
+import { HANGING, type GroupRoute } from "../call/client-call.ts";
 import type { Link } from "../discovery/link.ts";
+import { ping } from "../discovery/ping.ts";
 import type { StreamMethod } from "./stream-method.ts";
 
 export interface AttemptOwner {
+  readonly route: GroupRoute;
+  readonly takesAnyMember: boolean;
+  readonly minSilenceMs: number;
   onMessage(message: unknown, byteCount: number): void;
   /** `error` is null if the node ended the stream normally. */
   onAttemptEnded(attempt: StreamAttempt, error: RpcError | null): void;
@@ -22,6 +25,8 @@ export interface AttemptOwner {
 
 /** One attempt of a stream on one node. */
 export class StreamAttempt implements StreamConsumer, CallCompletion {
+  readonly route: GroupRoute;
+  readonly takesAnyMember: boolean;
   readonly link: Link;
   readonly connection: Connection;
   readonly startMs: number = performance.now();
@@ -29,8 +34,6 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
   isTaken = false;
   /** The number of messages received. */
   received = 0;
-  /** The value of `received` at the last liveness check. */
-  seen = 0;
   readonly #method: StreamMethod;
   readonly #owner: AttemptOwner;
   #stream: Stream | null = null;
@@ -39,6 +42,8 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
 
   constructor(method: StreamMethod, link: Link, connection: Connection, owner: AttemptOwner) {
     this.#method = method;
+    this.route = owner.route;
+    this.takesAnyMember = owner.takesAnyMember;
     this.link = link;
     this.connection = connection;
     this.#owner = owner;
@@ -76,11 +81,16 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
     }
     // Without a ping, an idle stream such as a watch is indistinguishable from an unresponsive node.
     ping(this.connection, responseMs, (isAlive) => {
-      this.isTaken ||= isAlive || this.received > 0;
-      if (!this.isTaken) {
+      this.isTaken ||= isAlive === true || this.received > 0;
+      if (isAlive === false && !this.isTaken) {
         this.cancel(HANGING);
       }
     });
+  }
+
+  /** See `ClientCall.mayLeave`. */
+  mayLeave(lateMs: number, isOverdue: boolean): boolean {
+    return isOverdue && lateMs >= this.#owner.minSilenceMs;
   }
 
   /** Reports that the reader has consumed a message of `byteCount` bytes. */
@@ -131,21 +141,4 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
     const source = messageOf(cause);
     this.connection.streams.cancel(id, cause, source);
   }
-}
-
-/** Pings the node and reports whether it responds in time. A lost connection is reported to its streams instead. */
-export function ping(
-  connection: Connection,
-  responseMs: number,
-  onKnown: (isAlive: boolean) => void,
-): void {
-  connection.start(PING_COMMAND, 0, responseMs, encodeNothing, null, {
-    onReply: () => onKnown(true),
-    onFail: (error) => {
-      // A ping that timed out in the local queue reveals nothing about the node.
-      if (error.code === "DT_RPC_TIMEOUT" && error.mayHaveExecuted) {
-        onKnown(false);
-      }
-    },
-  });
 }

@@ -19,6 +19,8 @@ export interface StreamOptions {
   readonly signal?: AbortSignal | undefined;
   /** Allows any member to serve the stream, not only the leader. See `CallOptions.anyMember` for the choice. */
   readonly anyMember?: boolean | undefined;
+  /** See `CallOptions.minSilenceMs`. @internal */
+  readonly minSilenceMs?: number | undefined;
   /** Converts the coded rejection that ends the stream to the error that iteration throws. Default: the `RpcError`. */
   readonly toError?: ((error: RpcError) => Error) | undefined;
 }
