@@ -124,6 +124,8 @@ export function clientOf(cluster: Cluster, bootstrap?: Machine): KafkaJs.Kafka {
         ({ name }) => `${name}:${PORT}`,
       ),
     ...(username !== undefined && { sasl: { mechanism: "scram-sha-256", username, password } }),
+    // The default of one second is shorter than the lookup of a slow name.
+    connectionTimeout: 3000,
     requestTimeout: 4000,
     retry: { retries: 1, maxRetryTime: 1000 },
     logLevel: logLevel.ERROR,
