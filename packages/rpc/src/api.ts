@@ -32,8 +32,8 @@ export interface Connection {
   readonly bufferedBytes: number;
   /** The number of outgoing calls that have not completed. */
   readonly pendingCalls: number;
-  /** When a frame, or a large part of one, last arrived, in performance.now() time. */
-  readonly receivedMs: number;
+  /** When a frame, or a large part of one, last arrived, in performance.now() time. @internal */
+  readonly receivedMs?: number;
   /** The number of incoming requests that have no response yet. */
   readonly inFlightRequests: number;
   /**

@@ -170,7 +170,7 @@ export class RpcClient extends Caller {
     const promise = this.#waiters.wait(wanted);
     if (!this.#isStarted) {
       this.#isStarted = true;
-      this.#attempt();
+      this.#attempt(true);
     }
     return promise;
   }
@@ -220,7 +220,15 @@ export class RpcClient extends Caller {
 
   /** Shortens the current backoff, but not below `reconnectMinMs`, and not after a permanent failure. @internal */
   retryWithin(maxMs: number): void {
-    const delayMs = Math.max(maxMs, this.#options.reconnectMinMs);
+    this.#shortenBackoff(Math.max(maxMs, this.#options.reconnectMinMs));
+  }
+
+  /** Ends the current backoff, but not after a permanent failure. @internal */
+  retryNow(): void {
+    this.#shortenBackoff(0);
+  }
+
+  #shortenBackoff(delayMs: number): void {
     const isLater = this.#retryAtMs > performance.now() + delayMs;
     if (this.#retryTimer !== null && this.#permanentError === null && isLater) {
       clearTimeout(this.#retryTimer);
@@ -289,8 +297,9 @@ export class RpcClient extends Caller {
     await this.closeConnections(options);
   }
 
-  #attempt(): void {
+  #attempt(isFirst: boolean = false): void {
     const deps: DialDeps = {
+      isFirst,
       options: announcing(this.#options, ...(this.#given[1].capabilities?.() ?? [])),
       onHandshake: this.#onHandshake,
       secureContext: this.#secureContext,

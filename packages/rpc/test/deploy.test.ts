@@ -6,6 +6,7 @@ import { createClient, RpcClient, RpcPool, RpcServer } from "../src/index.ts";
 import { ChatDefinition, plain } from "./support/chat.ts";
 
 const host = "127.0.0.1";
+const NO_RECONNECT = { reconnectMinMs: 600_000, reconnectMaxMs: 600_000 };
 const STOPPING = { code: "DT_RPC_REMOTE", remoteCode: "DT_RPC_STOPPING", mayHaveExecuted: false };
 
 async function startServer() {
@@ -15,12 +16,12 @@ async function startServer() {
   onTestFinished(() => server.close({ drainMs: 0 }));
   const { port } = (await server.listen({ host, port: 0 })) as { port: number };
   const take = (near: Socket): unknown => pipeline(near, connect(port, host), near, () => {});
-  return { server, rooms, take };
+  return { server, rooms, take, port };
 }
 
 describe.each([
-  ["a client", (address: string) => new RpcClient({ address })],
-  ["a pool", (addresses: string) => new RpcPool({ addresses })],
+  ["a client", (address: string) => new RpcClient({ address, ...NO_RECONNECT })],
+  ["a pool", (addresses: string) => new RpcPool({ addresses, ...NO_RECONNECT })],
 ])("%s behind a load balancer", (_, open) => {
   /** Starts a call and a stream that cross with the server's goaway. `next` gets all further connections. */
   async function deploy(next: (near: Socket) => unknown, options = {}) {
@@ -63,4 +64,30 @@ describe.each([
     const results = await deploy((near) => caller.abort(near.resume()), { signal: caller.signal });
     expect(results).toMatchObject([cancelled, cancelled]);
   });
+});
+
+test("a call whose handler gives up at the stop is not sent again", async () => {
+  const { server, rooms, port } = await startServer();
+  await using client = new RpcClient({ address: { host, port } });
+  await using successor = new RpcServer();
+  successor.addService(ChatDefinition, plain);
+  rooms.mockImplementation(async (_request, { stopping }) => {
+    void server.close({ drainMs: 60_000 });
+    await successor.listen({ host, port });
+    await expect.poll(() => successor.connections.size).toBe(1);
+    throw stopping.reason;
+  });
+  const chat = createClient(ChatDefinition, client, { waitForConnection: true });
+  await expect(chat.rooms({ prefix: "" })).rejects.toMatchObject(STOPPING);
+});
+
+test("a call fails on an application's channel that keeps a closed connection", async () => {
+  const { server, port } = await startServer();
+  await using client = new RpcClient({ address: { host, port } });
+  await client.connect();
+  const channel = { connection: client.connection, connect: () => client.connect() };
+  await server.close();
+  await expect.poll(() => client.isConnected).toBe(false);
+  const chat = createClient(ChatDefinition, channel, { waitForConnection: true, timeoutMs: 0 });
+  await expect(chat.rooms({ prefix: "" })).rejects.toMatchObject({ mayHaveExecuted: false });
 });

@@ -3,7 +3,7 @@ import type { HostPort } from "@dt/cluster";
 import { formatAddress, within } from "@dt/cluster/internal";
 import type { RaftClient } from "@dt/raft";
 import { RpcClient, RpcError, type ClientOptions } from "@dt/rpc";
-import { isPermanentFailure } from "@dt/rpc/internal";
+import { isPermanentFailure, sharedLookup } from "@dt/rpc/internal";
 import {
   findUnlistedLeader,
   viewCluster,
@@ -150,7 +150,11 @@ export class ConnectionProbe {
 
   /** Credentials may have a fallback form, such as a password without trailing white space. */
   async #isAccepted({ host, port }: HostPort): Promise<boolean> {
-    await using client = new RpcClient({ ...this.#rpc, address: { host, port } });
+    await using client = new RpcClient({
+      lookup: sharedLookup,
+      ...this.#rpc,
+      address: { host, port },
+    });
     try {
       await client.connect();
       return true;

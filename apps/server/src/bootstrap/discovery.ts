@@ -3,6 +3,7 @@ import type { HostPort } from "@dt/cluster";
 import { errorCode, formatAddress, DISCOVER_COMMAND, RECOVER_COMMAND } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { RpcClient, RpcServer } from "@dt/rpc";
+import { sharedLookup } from "@dt/rpc/internal";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Security } from "../security/security.ts";
@@ -83,6 +84,7 @@ export async function isBootstrapping(
       ...security.clientOptions,
       address: { host, port },
       identity: { clusterId },
+      lookup: sharedLookup,
       firstResponseTimeoutMs: CALL_MS,
       reconnectMaxMs: PAUSE_MS,
     });

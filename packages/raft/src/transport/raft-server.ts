@@ -11,7 +11,7 @@ import {
   type PeerInfo,
   type Rejection,
 } from "@dt/rpc";
-import { Capability, ErrorLog } from "@dt/rpc/internal";
+import { Capability, ErrorLog, sharedLookup } from "@dt/rpc/internal";
 import { addressText } from "../core/membership/address-text.ts";
 import { rejectExcessClient } from "./handshake/client-limit.ts";
 import type { NodeId } from "../core/message.ts";
@@ -155,7 +155,12 @@ export class RaftServer {
     const ownMember = members.find((member) => member.nodeId === nodeId);
     const { host, port } = config.advertise ?? ownMember ?? config.listen ?? { host: "", port: 0 };
     const firstResponseTimeoutMs = config.rpcClient?.connectTimeoutMs ?? FIRST_RESPONSE_MS;
-    const rpc = { ...MEMBER_LINK, firstResponseTimeoutMs, ...definedFields(config.rpcClient) };
+    const rpc = {
+      ...MEMBER_LINK,
+      lookup: sharedLookup,
+      firstResponseTimeoutMs,
+      ...definedFields(config.rpcClient),
+    };
     const fence = new HistoryFence({
       onLaterHistory: (startMs, kept) => this.transport.reconnectOutside(startMs, kept),
       onAbandoned: (error) => config.cluster?.onAbandoned(error),

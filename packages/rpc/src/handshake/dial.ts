@@ -9,12 +9,17 @@ import { ignore } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { ClientHandshake } from "./client-handshake.ts";
 import { describeAddress, type ResolvedClientOptions } from "../options.ts";
-import { sharedLookup } from "../socket/shared-lookup.ts";
+import { firstLookup, sharedLookup } from "../socket/shared-lookup.ts";
 import { connectError, tlsConnectError, tlsError } from "../socket/socket-error.ts";
 import type { AsyncOnHandshake } from "./handshake.ts";
 import type { PeerInfo } from "./peer.ts";
 
+/** The cause of a connect timeout. Unlike TCP's handshake, that of TLS needs full-size packets. */
+export class TlsStallError extends Error {}
+
 export interface DialDeps {
+  /** The client's first attempt. */
+  readonly isFirst?: boolean;
   readonly options: ResolvedClientOptions;
   readonly onHandshake: AsyncOnHandshake;
   /** Null without TLS. */
@@ -34,12 +39,15 @@ export class Dial {
   readonly #timer: NodeJS.Timeout;
   readonly #responseTimer: NodeJS.Timeout | undefined;
   #error: RpcError | null = null;
+  #awaitsTls = false;
 
   constructor(deps: DialDeps) {
     this.#deps = deps;
     const { connectTimeoutMs, firstResponseTimeoutMs: responseMs } = deps.options;
     this.#timer = setTimeout(() => this.#onTimeout(connectTimeoutMs), connectTimeoutMs);
     this.#socket = this.#open();
+    this.#socket?.once("connect", () => (this.#awaitsTls = deps.secureContext !== null));
+    this.#socket?.once("secureConnect", () => (this.#awaitsTls = false));
     if (responseMs !== undefined) {
       // A tunnel has already read the handshake of its gateway.
       const before = this.#socket?.bytesRead;
@@ -82,7 +90,10 @@ export class Dial {
 
   #onTimeout(timeoutMs: number): void {
     const address = describeAddress(this.#deps.options.address);
-    this.#error = new RpcError({ code: "DT_RPC_CONNECT_TIMEOUT", address, timeoutMs });
+    const options = this.#awaitsTls
+      ? { cause: new TlsStallError("the server accepted the connection, but TLS stalled") }
+      : {};
+    this.#error = new RpcError({ code: "DT_RPC_CONNECT_TIMEOUT", address, timeoutMs }, options);
     this.#socket?.destroy();
   }
 
@@ -143,9 +154,9 @@ export class Dial {
   }
 }
 
-function openSocket({ options, secureContext, tunnel }: DialDeps): Socket {
+function openSocket({ options, secureContext, tunnel, isFirst }: DialDeps): Socket {
   const { address, lookup, tls } = options;
-  const target = { ...address, lookup: lookup ?? sharedLookup };
+  const target = { ...address, lookup: lookup ?? (isFirst === true ? firstLookup : sharedLookup) };
   if (secureContext === null) {
     return tunnel ?? connectSocket({ ...target, noDelay: true });
   }

@@ -1,7 +1,7 @@
 // Hot path: per reply. Bench: bench/echo.bench.ts. No closures, no promises, no logging.
 import { FLAG_EXTENSION, HEADER_BYTES, RESPONSE_BYTE } from "../wire/frame.ts";
 import { writeErrorExtension, writeNoteExtension } from "../wire/extension.ts";
-import { Status, errorStatus } from "../wire/status.ts";
+import { Status, UNHANDLED, errorStatus } from "../wire/status.ts";
 import type { RequestRejectionCode } from "../wire/response-code.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { Counters } from "../counters.ts";
@@ -180,6 +180,21 @@ export class Replies {
   rejectAs(command: number, seq: number, status: Status, code: string, message: string): void {
     if (this.isOpen) {
       this.#error(command, seq, status, code, message, null, undefined);
+    }
+  }
+
+  /** Rejects a request that has arrived after the goaway. A handler can send the same code, but not the detail. */
+  rejectAsStopping(command: number, seq: number): void {
+    if (this.isOpen) {
+      this.#error(
+        command,
+        seq,
+        Status.stopping,
+        "DT_RPC_STOPPING",
+        "the receiver is stopping",
+        (writer, detail) => writer.bytes(detail),
+        UNHANDLED,
+      );
     }
   }
 

@@ -89,13 +89,7 @@ export class RequestDispatcher {
     if (command === Command.ping) {
       this.#deps.control.pong(seq);
     } else if (this.isStopping) {
-      this.#replies.reject(
-        command,
-        seq,
-        Status.stopping,
-        "DT_RPC_STOPPING",
-        "the receiver is stopping",
-      );
+      this.#replies.rejectAsStopping(command, seq);
     } else if (!inFlight.hasRoom) {
       const message = `${inFlight.requests} requests of ${inFlight.bytes} bytes are already in flight`;
       this.#rejections.full(head, message);

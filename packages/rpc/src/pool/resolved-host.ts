@@ -3,7 +3,7 @@ import { isIP, type LookupFunction } from "node:net";
 import { asError, ignore } from "@dt/codec/internal";
 import type { CloseOptions } from "../api.ts";
 import type { RpcClient } from "../client.ts";
-import { sharedLookup } from "../socket/shared-lookup.ts";
+import { firstLookup, sharedLookup } from "../socket/shared-lookup.ts";
 import type { PoolEndpoint } from "./pool-endpoint.ts";
 
 /** Calls in flight get this long when their server has left DNS. A server waits no longer after a goaway. */
@@ -39,6 +39,7 @@ export class ResolvedHost {
   /** The server of `first`. Null while it tries several. */
   #own: string | null = null;
   #timer: NodeJS.Timeout | undefined;
+  #hasAsked = false;
   #isClosed = false;
 
   constructor(parts: ResolvedHostParts) {
@@ -76,8 +77,10 @@ export class ResolvedHost {
         done(null);
       }
     };
+    const system = this.#hasAsked ? sharedLookup : firstLookup;
+    this.#hasAsked = true;
     try {
-      (lookup ?? sharedLookup)(host, { ...options, all: true }, onResolved);
+      (lookup ?? system)(host, { ...options, all: true }, onResolved);
     } catch (error) {
       process.nextTick(onResolved, asError(error), []);
     }

@@ -171,6 +171,11 @@ export class RpcPool extends Caller implements PoolRouter {
     }
   }
 
+  /** See `RpcClient.retryNow`. @internal */
+  retryNow(): void {
+    this.#all.forEach(({ client }) => client.retryNow());
+  }
+
   /** Adds a listener for each new connection. It runs before any frame from the peer is handled. */
   onConnect(listener: (connection: Connection, address: Address) => void): void {
     this.#subscribe(({ client, address }) =>

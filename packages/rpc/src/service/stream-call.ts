@@ -5,7 +5,12 @@ import { deadlineOf, mayMove, timeUntil, triesOf } from "./failover.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
-import { hasToWait, waitForConnection, waitForSuccessor } from "./wait-for-connection.ts";
+import {
+  hasToWait,
+  mayAwaitSuccessor,
+  waitForConnection,
+  waitForSuccessor,
+} from "./wait-for-connection.ts";
 import type { ByteWriter } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
@@ -178,7 +183,9 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     }
     // A message that was exchanged cannot be repeated on another server.
     const isUnused = !this.#hasResponse && this.#pump?.hasSent !== true;
-    const hasOther = this.#triesLeft > 0 || (this.#waits && !this.#connection.isOpen);
+    const hasOther =
+      this.#triesLeft > 0 ||
+      (this.#waits && mayAwaitSuccessor(this.#channel, this.#connection, error));
     if (isUnused && hasOther && mayMove(error, this.#deadlineMs)) {
       this.#triesLeft--;
       this.#stream = null;

@@ -1,6 +1,11 @@
 import { CallSignals, connectionOf, POOLED, type Channel } from "./channel.ts";
 import { deadlineOf, mayMove, timeUntil, triesOf } from "./failover.ts";
-import { hasToWait, waitForConnection, waitForSuccessor } from "./wait-for-connection.ts";
+import {
+  hasToWait,
+  mayAwaitSuccessor,
+  waitForConnection,
+  waitForSuccessor,
+} from "./wait-for-connection.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
@@ -64,7 +69,11 @@ export function callUnary(
         };
         if (triesLeft > 0 && mayMove(error, deadlineMs)) {
           resolve(retry());
-        } else if (waits && !connection.isOpen && mayMove(error, deadlineMs)) {
+        } else if (
+          waits &&
+          mayAwaitSuccessor(channel, connection, error) &&
+          mayMove(error, deadlineMs)
+        ) {
           const rejection = withMethod(error, method.name);
           resolve(waitForSuccessor(channel, rejection, deadlineMs, options).then(retry));
         } else {

@@ -1,6 +1,8 @@
 import { ignore } from "@dt/codec/internal";
 import { timeWithin } from "../outgoing/call-parent.ts";
 import { RpcError } from "../errors.ts";
+import type { Connection } from "../api.ts";
+import { UNHANDLED } from "../wire/status.ts";
 import { ServiceContext } from "./service-context.ts";
 import type { ConnectOptions } from "../connection/connect-waiters.ts";
 import { CallSignals, type Channel } from "./channel.ts";
@@ -13,6 +15,7 @@ const SUCCESSOR_MS = 2000;
 /** A client or a pool, as opposed to a single connection. */
 interface Connecting {
   connect(options: ConnectOptions): Promise<void>;
+  retryNow?(): void;
 }
 
 /** Whether a call must wait for a connection. */
@@ -58,9 +61,15 @@ export async function waitForConnection<O extends MethodCallOptions>(
   }
 }
 
+/** Whether a call may wait for the next connection to the same address. Unlike `mayMove`, it excludes a handler that gave up. */
+export function mayAwaitSuccessor(channel: Channel, used: Connection, error: RpcError): boolean {
+  const isUnhandled = error.code !== "DT_RPC_REMOTE" || error.detail?.equals(UNHANDLED) === true;
+  return isUnhandled && !used.isOpen && "retryNow" in channel;
+}
+
 /**
- * Waits for the next connection attempt, because another server may have taken over the address of one that has stopped.
- * Rejects with `rejection`, the call's own error, if that attempt fails. `deadlineMs` is the result of `deadlineOf`.
+ * Waits for a new connection, because another server may have taken over the address of one that has stopped.
+ * Rejects with `rejection`, the call's own error, if the attempt fails. `deadlineMs` is the result of `deadlineOf`.
  */
 export async function waitForSuccessor(
   channel: Channel,
@@ -75,13 +84,14 @@ export async function waitForSuccessor(
   const signals = new CallSignals(options, () => waiting.abort());
   signals.listen();
   if (hasToWait(channel, true)) {
+    channel.retryNow?.();
     // The client logs a failed attempt.
     await channel.connect({ signal: waiting.signal }).catch(ignore);
   }
   clearTimeout(timer);
   signals.forget();
   signals.check();
-  if (!("connect" in channel && isConnected(channel))) {
+  if (!isConnected(channel)) {
     throw rejection;
   }
 }

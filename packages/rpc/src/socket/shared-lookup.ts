@@ -23,9 +23,14 @@ interface Name {
 const names = new Map<string, Name>();
 /** Resolves when all lookups that were requested so far have ended. */
 let queue: Promise<void> | undefined;
+/** The function that `names` and `queue` describe. An application can replace it. */
+let resolver: unknown;
 
-/** Like `dns.lookup`, but concurrent callers share one lookup, and get the last good address if the resolver is slow or unavailable. */
-export const sharedLookup: LookupFunction = (host, options, done) => {
+function nameOf(host: string, options: LookupOptions): Name {
+  if (resolver !== dns.lookup) {
+    [resolver, queue] = [dns.lookup, undefined];
+    names.clear();
+  }
   const key = JSON.stringify([host, options]);
   const name = names.get(key) ?? { pending: null, lastGood: null, hasFailedSlowly: false };
   names.delete(key);
@@ -33,6 +38,19 @@ export const sharedLookup: LookupFunction = (host, options, done) => {
   if (names.size > MAX_NAMES) {
     names.delete(names.keys().next().value as string);
   }
+  return name;
+}
+
+/** For a first attempt, whose caller may not retry. It waits for no other lookup, and never gets an old address. */
+export const firstLookup: LookupFunction = (host, options, done) => {
+  const ended = lookUp(host, options, nameOf(host, options));
+  queue = Promise.all([queue, ended]).then(ignore);
+  void ended.then((result) => process.nextTick(done, ...result));
+};
+
+/** Like `dns.lookup`, but concurrent callers share one lookup, and get the last good address if the resolver is slow or unavailable. */
+export const sharedLookup: LookupFunction = (host, options, done) => {
+  const name = nameOf(host, options);
   name.pending ??= new Promise((resolve) => {
     const timer = setTimeout(() => name.lastGood && resolve(name.lastGood), SLOW_MS);
     const ended = lookUpInTurn(host, options, name).then((result) => {
@@ -50,6 +68,10 @@ async function lookUpInTurn(host: string, options: LookupOptions, name: Name): P
     const timer = setTimeout(() => whenPrompt(host, name, start), QUEUE_MS);
     void Promise.resolve(queue).then(() => start(clearTimeout(timer)));
   });
+  return lookUp(host, options, name);
+}
+
+async function lookUp(host: string, options: LookupOptions, name: Name): Promise<Result> {
   const startMs = performance.now();
   const result = await new Promise<Result>((resolve) => {
     (dns.lookup as LookupFunction)(host, options, (...given) => resolve(given));

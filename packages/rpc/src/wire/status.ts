@@ -38,3 +38,6 @@ export function errorStatus(value: unknown): Exclude<Status, 0> {
 export function statusName(status: Status): string {
   return NAMES[status] ?? String(status);
 }
+
+/** The detail of a `stopping` response to a request that reached no handler. */
+export const UNHANDLED: Buffer = Buffer.from("unhandled");

@@ -8,7 +8,7 @@ import {
   scramCredentials,
   tokenCredentials,
 } from "@dt/rpc";
-import type { CredentialSource } from "@dt/rpc/internal";
+import { type CredentialSource, sharedLookup } from "@dt/rpc/internal";
 import { InspectCommand } from "../inspection/protocol.ts";
 import type { SlowCall, WatchedReplica } from "./protocol.ts";
 
@@ -26,7 +26,9 @@ export class PeerReports {
       ...(login && { auth: credentialsOf(login) }),
     };
     this.#groupId = groupId;
-    this.#clients = peers.map((address) => new RpcClient({ ...options, address }));
+    this.#clients = peers.map(
+      (address) => new RpcClient({ lookup: sharedLookup, ...options, address }),
+    );
   }
 
   /** Resolves with the error of each member that did not take the report. Closes the connections once the call has returned. */

@@ -21,8 +21,8 @@ export const MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: "rpc/socket/shared-lookup.js",
-        find: "const key =",
-        replace: "return dns.lookup(host, options, done); const key =",
+        find: "name.pending ??=",
+        replace: "return dns.lookup(host, options, done); name.pending ??=",
       },
     ],
     failure: /^liveness: unavailable during dead-name/u,

@@ -71,6 +71,8 @@ export const SCENARIOS: Scenarios = {
         node.machine.lookup = DEAD;
         void assert.rejects(clientOf(node).connect());
       }
+      // The first lookups do not take turns.
+      await sleep(DEAD.delayMs);
       for (let round = 0; round < 30; round++) {
         await connectOnce(cluster.node(3));
         const startMs = performance.now();
@@ -86,14 +88,20 @@ export const SCENARIOS: Scenarios = {
   "a client keeps the last address while the resolver fails, until the name is deleted": scripted(
     async (cluster) => {
       const node = cluster.node(1);
-      await connectOnce(node);
+      await using client = clientOf(node);
+      const reconnect = async (): Promise<void> => {
+        await client.closeConnections({ drainMs: 0 });
+        await client.connect({ signal: AbortSignal.timeout(1000) });
+      };
+      await reconnect();
       for (const delayMs of [0, DEAD.delayMs]) {
         node.machine.lookup = { ...DEAD, delayMs };
-        await connectOnce(node);
+        await reconnect();
+        await assert.rejects(connectOnce(node));
       }
       await sleep(DEAD.delayMs);
       node.machine.lookup = { delayMs: 0, error: "ENOTFOUND" };
-      await assert.rejects(connectOnce(node), { code: "DT_RPC_CONNECT" });
+      await assert.rejects(reconnect(), { code: "DT_RPC_CONNECT" });
     },
     { nodes: 1 },
   ),

@@ -28,7 +28,7 @@ interface Watched {
   readonly connection: Connection;
   readonly streams: Set<StreamAttempt>;
   /** `connection.receivedMs` at the last tick. */
-  receivedMs: number;
+  receivedMs: number | undefined;
   quietTicks: number;
   /** The ticks since the first ping after the last input, or null before that ping. */
   pingTicks: number | null;
@@ -181,7 +181,7 @@ function probe(watched: Watched): void {
       const limitMs = link.roundTripMs + ROUND_TRIP_STEP_MS;
       link.roundTripMs = Math.min(performance.now() - sentMs, limitMs);
       onInput(watched);
-    } else if (isAlive === false && connection.receivedMs <= sentMs) {
+    } else if (isAlive === false && (connection.receivedMs ?? 0) <= sentMs) {
       // A stream has no deadline, so it counts as interrupted even without a successor. That starts its `reopenMs`.
       watched.streams.forEach((stream) => stream.cancel(HANGING));
     }
