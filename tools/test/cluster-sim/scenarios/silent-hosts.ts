@@ -132,6 +132,26 @@ export const SCENARIOS: Scenarios = {
     { nodes: 1 },
   ),
 
+  "held writes keep their order after a timeout, and do not count as waiting": scripted(
+    async (cluster) => {
+      const raft = new RaftClient({ endpoints: cluster.endpoints, maxWaitingCalls: 3 });
+      const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
+      await tree.put("key", "old");
+      cluster.node(1).pause();
+      const sent = tree.put("key", "sent", { timeoutMs: 620 });
+      const puts = putSteadily(tree, 25);
+      await sleep(500);
+      const first = tree.put("key", "first");
+      await assert.rejects(sent);
+      const second = tree.put("key", "second");
+      await sleep(500);
+      cluster.node(1).resume();
+      assert.ok((await first) < (await second));
+      assert.ok(!(await puts).includes(0));
+    },
+    { nodes: 1 },
+  ),
+
   "a held write that times out has not executed": scripted(
     async (cluster) => {
       const tree = await treeOf(cluster);

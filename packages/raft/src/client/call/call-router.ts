@@ -53,6 +53,8 @@ export class CallRouter implements CallOwner {
   readonly #search: LeaderSearch;
   readonly #backlogs: Backlogs;
   #lastRoute: GroupRoute | null = null;
+  /** The route whose calls `#onLeader` is collecting. */
+  #resuming: GroupRoute | null = null;
   #isClosed = false;
 
   /** At most `maxWaitingCalls` calls may wait per group. */
@@ -81,7 +83,8 @@ export class CallRouter implements CallOwner {
     });
     this.#backlogs = new Backlogs({
       routes: () => this.#routes.values(),
-      onTurn: (call) => this.#dispatchAgain(call),
+      onTurn: (call) =>
+        call.route.leader === null ? this.#search.wait(call) : this.#dispatchAgain(call),
       onExpired: (call) =>
         call.route.leader?.isSuspected === true
           ? this.#expire(call)
@@ -191,6 +194,8 @@ export class CallRouter implements CallOwner {
     const isOver = isHanging && call.deadlineMs - performance.now() < 1;
     if (isOver || (error.mayHaveExecuted && !call.isRepeatable)) {
       this.#giveUp(call, error);
+    } else if (isHanging && route === this.#resuming) {
+      route.waiting.add(call);
     } else if (isHanging && route.leader?.isSuspected === false) {
       this.#dispatchAgain(call);
     } else {
@@ -266,7 +271,6 @@ export class CallRouter implements CallOwner {
     for (const route of this.#routes.values()) {
       if (route.leader === link) {
         route.leader = null;
-        // The queued calls join the search before later ones do.
         this.#backlogs.drain(route);
       }
     }
@@ -344,10 +348,17 @@ export class CallRouter implements CallOwner {
   }
 
   #hasCapacity(call: ClientCall): boolean {
-    const { waiting, backlog } = call.route;
-    const waitingCalls = waiting.size + backlog.count;
+    const { route } = call;
+    const waitingCalls = route.waiting.size + route.backlog.count;
     const limit = this.#maxWaitingCalls;
-    if (waitingCalls < limit) {
+    if (waitingCalls === 0) {
+      route.heldLimit = 0;
+    }
+    if (route.leader?.isSuspected === true) {
+      // These calls would otherwise be in flight.
+      route.heldLimit = route.leader.suspected?.peer.limits.maxInFlightRequests ?? 0;
+    }
+    if (waitingCalls < limit + route.heldLimit) {
       return true;
     }
     this.#giveUp(call, new RpcError({ code: "DT_RPC_FLOW_CONTROL", waitingCalls, limit }));
@@ -371,12 +382,22 @@ export class CallRouter implements CallOwner {
     }
   }
 
+  /** Sends the calls in start order, whether they have waited, were held back, or leave a silent node now. */
   #onLeader(route: GroupRoute, link: Link): void {
     route.leader = link;
-    for (const call of route.takeWaiting()) {
-      if (!(call instanceof ClientCall)) {
-        call.onNode(link);
-      } else if (route.backlog.count > 0) {
+    this.#resuming = route;
+    for (const seeker of [...route.waiting]) {
+      if (!(seeker instanceof ClientCall) && route.waiting.delete(seeker)) {
+        seeker.onNode(link);
+      }
+    }
+    this.#resuming = null;
+    const calls = [...route.waiting, ...route.backlog.takeExpired(Infinity)].filter(
+      (each) => each instanceof ClientCall,
+    );
+    for (const call of calls.toSorted((a, b) => a.serial - b.serial)) {
+      route.waiting.delete(call);
+      if (route.backlog.count > 0) {
         this.#backlogs.putLast(call);
       } else {
         this.#dispatchAgain(call);

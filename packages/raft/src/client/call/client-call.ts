@@ -24,6 +24,8 @@ const ATTEMPT_PART = 4;
 const MIN_ATTEMPT_MS = 200;
 const MAX_ATTEMPT_MS = 2500;
 
+let lastSerial = 0;
+
 /** How long other members are preferred to one that has failed an `anyMember` call. */
 const AVOID_MS = 5000;
 
@@ -32,6 +34,8 @@ export const HANGING: Error = new Error("the node is not responding");
 
 /** The state of one call across all its attempts. */
 export class ClientCall implements CallCompletion {
+  /** Orders the calls by their start. */
+  readonly serial: number = ++lastSerial;
   readonly route: GroupRoute;
   readonly command: number;
   readonly encode: Encode<unknown>;
@@ -209,6 +213,8 @@ export class GroupRoute {
   /** Calls waiting for capacity on the leader's connection, in start order. */
   readonly backlog: CallQueue<ClientCall> = new CallQueue();
   isSearching = false;
+  /** How many calls may wait beyond `maxWaitingCalls`, until the queues are empty. */
+  heldLimit = 0;
   /** Why the last search could not connect, or undefined if it reached a node. */
   connectError: RpcError | undefined;
   /** Flushes the calls that the caller is still batching, or null if there are none. */
