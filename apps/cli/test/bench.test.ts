@@ -1,3 +1,5 @@
+import { spawnSync } from "node:child_process";
+import { needs } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { DtProcess } from "./run-dt.kit.ts";
 
@@ -30,3 +32,29 @@ test("dt bench mq --help shows the default of --in-flight for each operation", a
     "operations in flight; default: 8 for produce, 1000 for send, 1 for consume, 1000 for work --",
   );
 });
+
+const hasHosts =
+  spawnSync("unshare", [
+    "-rn",
+    "sh",
+    "-c",
+    "ip link add name probe type bridge && ip link add type veth && tc qdisc add dev probe root tbf rate 1mbit burst 9k limit 9k && command -v etcd",
+  ]).status === 0;
+
+test.for([
+  ["links --seconds 2 --in-flight 10", /"linkShare": 0\.\d/u],
+  [
+    "compare silence --rounds 1 --election 1500",
+    /"dt": \{\s*"gapMs": \d{3}.*"etcd": \{\s*"gapMs": \d{3}/su,
+  ],
+] as const)(
+  "dt bench %s runs on separate hosts",
+  needs("--full, etcd and network namespaces", hasHosts && process.env["DT_FULL"] === "1"),
+  async ([line, expected]) => {
+    const bench = new DtProcess(["bench", ...line.split(" "), "-o", "json"]);
+    expect(await bench.finished()).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(expected),
+    });
+  },
+);

@@ -98,3 +98,22 @@ test("neither resets nor a stopped proxy depose a running leader", async () => {
   await until(() => refusals.every(({ mock }) => mock.calls.length >= 3));
   expect(leaders()).toEqual(GROUPS.map(() => 1));
 });
+
+test("a stalled TLS handshake counts as a failed MTU probe", async () => {
+  const members = (await freePorts(2)).map((port, at) => ({
+    nodeId: at + 1,
+    host: "127.0.0.1",
+    port,
+  }));
+  const silent = createServer((socket) => socket.on("error", () => {}).resume()).listen(members[1]);
+  onTestFinished(() => void silent.close());
+  await using server = new RaftServer({
+    clusterId: "test",
+    nodeId: 1,
+    members,
+    rpcClient: { tls: {} },
+  });
+  await server.addGroup({ groupId: 1, stateMachine: new Sum(), log: new MemoryLog() });
+  await server.listen();
+  await expect.poll(() => server.transport.links.failedProbes).toBeGreaterThan(0);
+});

@@ -117,6 +117,19 @@ export const SCENARIOS: Scenarios = {
     assert.equal(rejected, 0);
   }),
 
+  "a leader whose link drops large packets is replaced although no write reaches it": scripted(
+    async (cluster) => {
+      const { machine } = await until("a leader", () => groupsOn(cluster.machines)[0].leader);
+      await sleep(5000);
+      inject(cluster, "mtu", [machine]);
+      await sleep(20_000);
+      assert.notEqual(
+        groupsOn(cluster.machines)[0].leader?.nodeId ?? machine.nodeId,
+        machine.nodeId,
+      );
+    },
+  ),
+
   "a leader whose link drops the packets of a small entry is replaced": wrongMtu(3000),
   "a leader whose link drops the packets of a large entry is replaced": wrongMtu(100_000),
 };

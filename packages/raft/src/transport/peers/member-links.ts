@@ -1,12 +1,12 @@
 import {
   Counters,
   RpcClient,
-  RpcError,
   Status,
   type ClientOptions,
   type ClientTls,
   type Connection,
 } from "@dt/rpc";
+import { RepeatLog } from "@dt/rpc/internal";
 import type { NodeId } from "../../core/message.ts";
 import type { Logger } from "../../node/logger.ts";
 import type { Member } from "../../node/group-config.ts";
@@ -20,7 +20,7 @@ import { encodeLeaderHint } from "../wire/status-codec.ts";
 import { storeCapabilities } from "../handshake/store-check.ts";
 import type { StoreRegistry } from "../handshake/store-registry.ts";
 import { announcedStartMs, type HistoryFence } from "../handshake/history-fence.ts";
-import { probeMtuAfterLoss } from "./mtu-probe.ts";
+import { probeMtu } from "./mtu-probe.ts";
 import { UrgentWindow } from "./urgent-window.ts";
 
 export interface MemberLinksConfig {
@@ -109,6 +109,9 @@ export class MemberLinks {
   #isCopy = false;
   readonly #config: MemberLinksConfig;
   readonly #logger: Logger;
+  readonly #probeLog = new RepeatLog((facts, message) => this.#logger.warn(facts, message), {
+    message: "full-size packets got no response from a member",
+  });
   readonly #events: LinkEvents;
   /** Small enough for a linear search. */
   readonly #links: MemberLink[] = [];
@@ -322,6 +325,7 @@ export class MemberLinks {
   }
 
   async close(): Promise<void> {
+    this.#probeLog.flush();
     this.#isClosed = true;
     ON_THIS_CLOCK.delete(this.#config.processId);
     for (const link of this.#links.slice()) {
@@ -452,8 +456,8 @@ export class MemberLinks {
       meet(connection);
       link.window = new UrgentWindow(connection, (err) => this.#onPingFailed(peer, err, false));
     });
-    probeMtuAfterLoss([client, urgent], PROBE_TIMEOUT_MS, (err, isNew) =>
-      this.#onPingFailed(peer, err, isNew),
+    probeMtu([client, urgent], PROBE_TIMEOUT_MS, (...failure) =>
+      this.#onPingFailed(peer, ...failure),
     );
     urgent.connect().catch(() => {}); // The main connection logs the failure.
     client.connect().catch((error: unknown) => {
@@ -464,10 +468,10 @@ export class MemberLinks {
     return link;
   }
 
-  #onPingFailed(peer: NodeId, err: unknown, isFirstProbe: boolean): void {
-    if (isFirstProbe && err instanceof RpcError && err.code === "DT_RPC_TIMEOUT") {
+  #onPingFailed(peer: NodeId, err: unknown, isSizeSuspected: boolean): void {
+    if (isSizeSuspected) {
       this.failedProbes++;
-      this.#logger.warn({ peer, err }, "full-size packets do not reach the member: check the MTU");
+      this.#probeLog.note(String(peer), { peer, err });
     } else {
       this.#logger.debug({ peer, err }, "failed to ping a member");
     }
