@@ -37,7 +37,7 @@ export function readHistory(text: string, restored: RestoredCluster): Buffer {
     throw argumentError("`history` must be the id returned by the first node's restore");
   }
   if (!complete(history.subarray(0, TIME_BYTES + RANDOM_BYTES), restored).equals(history)) {
-    const message = `history ${text} was created with a different file, \`clusterId\` or \`members\`: use the same values and the same version of dt for every node`;
+    const message = `history ${text} was created with a different file, \`clusterId\` or \`members\`: use the same values and the same version of dt for every node, and long revisions on all or none`;
     throw argumentError(message);
   }
   return history;

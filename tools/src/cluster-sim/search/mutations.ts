@@ -45,7 +45,7 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     id: "leader-that-cannot-replicate-stays",
     patches: [
-      { file: "raft/transport/peers/mtu-probe.js", find: "wasLost = true", replace: "" },
+      { file: "raft/transport/peers/mtu-probe.js", find: "10 << 10", replace: "0" },
       {
         file: "raft/core/replication/replication.js",
         find: "s.nowMs >= peer.bulkUntilMs",
