@@ -19,3 +19,14 @@ test("counts the delay that a slow operation causes for later ones", async () =>
   // Every operation scheduled within the 200 ms waited for the slow one.
   expect(result.p50Us).toBeGreaterThan(100_000);
 });
+
+test("starts an operation when it is due, and not one interval later", async () => {
+  let started = 0;
+  const loop = runOpenLoop(async () => void started++, {
+    opsPerSec: 1,
+    warmUpMs: 0,
+    measureMs: 1000,
+  });
+  expect(started).toBe(1);
+  await loop;
+});

@@ -41,7 +41,7 @@ export async function runOpenLoop(
   const firstMeasured = Math.ceil(warmUpMs * perMs);
   const end = Math.ceil((warmUpMs + measureMs) * perMs);
   for (let next = 0; next < end; await pause(STEP_MS)) {
-    const due = Math.min(end, Math.floor((performance.now() - startMs) * perMs));
+    const due = Math.min(end, Math.floor((performance.now() - startMs) * perMs) + 1);
     while (next < due) {
       if (next === firstMeasured) {
         onMeasure?.();
