@@ -35,8 +35,12 @@ async function compareSilence(options: SilenceOptions): Promise<object> {
   requireInstalled("etcd");
   const hosts = await createHosts();
   const sides = await runRounds(options.rounds, [measureDt, measureEtcd], async (measure) => {
-    await Promise.all(hosts.map((host) => host.setConnected(true)));
-    return measure(hosts, options);
+    try {
+      return await measure(hosts, options);
+    } finally {
+      // Calls to the silent etcd node have no deadline, and end only with its reset.
+      await Promise.all(hosts.map((host) => host.setConnected(true)));
+    }
   });
   const [dt, etcd] = sides.map((runs) =>
     Object.fromEntries(
