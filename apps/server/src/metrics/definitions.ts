@@ -121,7 +121,7 @@ export const METRICS = {
     define(
       "dt_raft_mtu_probes_failed_total",
       "counter",
-      "Connections to a member that completed their handshake, but did not deliver a full-size packet.",
+      "New connections to a member on which a full-size ping or the TLS handshake timed out.",
     ),
     define(
       "dt_raft_incomplete_replicas",

@@ -1,8 +1,9 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
+import type { RpcClient } from "@dt/rpc";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { MemoryLog, RaftServer, type RaftServerConfig } from "../../src/index.ts";
+import { MemoryLog, RaftClient, RaftServer, type RaftServerConfig } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 import { Relay } from "./relay.kit.ts";
 import { Sum } from "./server.kit.ts";
@@ -116,4 +117,42 @@ test("a stalled TLS handshake counts as a failed MTU probe", async () => {
   await server.addGroup({ groupId: 1, stateMachine: new Sum(), log: new MemoryLog() });
   await server.listen();
   await expect.poll(() => server.transport.links.failedProbes).toBeGreaterThan(0);
+});
+
+test("a waiting call expires once if the new leader's connection closes at its discovery", async () => {
+  const [port = 0] = await freePorts(1);
+  const member = { nodeId: 1, host: "127.0.0.1", port };
+  await using server = new RaftServer({ clusterId: "test", nodeId: 1, members: [member] });
+  const group = await server.addGroup({
+    groupId: 1,
+    stateMachine: new Sum(),
+    log: new MemoryLog(),
+  });
+  await server.listen();
+  await until(() => group.leader());
+  await using client = new RaftClient({ endpoints: [member] });
+  const rpc = (await client.connectTo(member)) as RpcClient;
+  const send = rpc.start.bind(rpc);
+  const spy = vi.spyOn(rpc, "start").mockImplementation((...args) => {
+    if (args[0] === 9999) {
+      spy.mockRestore();
+      void rpc.connection?.close();
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 310);
+    }
+    send(...args);
+  });
+  const call = (timeoutMs: number) =>
+    client
+      .call(
+        9999,
+        1,
+        () => {},
+        null,
+        () => null,
+        { timeoutMs },
+      )
+      .catch(({ code }) => code);
+  // A second rejection would be unhandled.
+  const [, second] = await Promise.all([call(2000), call(300)]);
+  expect(second).toBe("DT_RAFT_NO_LEADER");
 });

@@ -185,7 +185,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     const isUnused = !this.#hasResponse && this.#pump?.hasSent !== true;
     const hasOther =
       this.#triesLeft > 0 ||
-      (this.#waits && mayAwaitSuccessor(this.#channel, this.#connection, error));
+      (this.#waits && mayAwaitSuccessor(this.#channel, this.#connection, error, this.#triesLeft));
     if (isUnused && hasOther && mayMove(error, this.#deadlineMs)) {
       this.#triesLeft--;
       this.#stream = null;

@@ -71,7 +71,7 @@ export function callUnary(
           resolve(retry());
         } else if (
           waits &&
-          mayAwaitSuccessor(channel, connection, error) &&
+          mayAwaitSuccessor(channel, connection, error, triesLeft) &&
           mayMove(error, deadlineMs)
         ) {
           const rejection = withMethod(error, method.name);

@@ -11,6 +11,8 @@ import type { MethodCallOptions } from "../outgoing/call-options.ts";
 
 /** Enough to connect with TLS and a login at a round trip of 300 ms. */
 const SUCCESSOR_MS = 2000;
+/** Each one skips a reconnect backoff. */
+const MAX_SUCCESSORS = 3;
 
 /** A client or a pool, as opposed to a single connection. */
 interface Connecting {
@@ -62,9 +64,14 @@ export async function waitForConnection<O extends MethodCallOptions>(
 }
 
 /** Whether a call may wait for the next connection to the same address. Unlike `mayMove`, it excludes a handler that gave up. */
-export function mayAwaitSuccessor(channel: Channel, used: Connection, error: RpcError): boolean {
+export function mayAwaitSuccessor(
+  channel: Channel,
+  used: Connection,
+  error: RpcError,
+  triesLeft: number,
+): boolean {
   const isUnhandled = error.code !== "DT_RPC_REMOTE" || error.detail?.equals(UNHANDLED) === true;
-  return isUnhandled && !used.isOpen && "retryNow" in channel;
+  return isUnhandled && !used.isOpen && "retryNow" in channel && triesLeft > -MAX_SUCCESSORS;
 }
 
 /**

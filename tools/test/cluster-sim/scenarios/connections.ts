@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
+import { connect } from "@dt/kv";
 import { RpcClient } from "@dt/rpc";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
@@ -105,6 +106,16 @@ export const SCENARIOS: Scenarios = {
     },
     { nodes: 1 },
   ),
+
+  "two clients with one slow name each connect at the same time": scripted(async (cluster) => {
+    await Promise.all(
+      cluster.nodes.slice(1).map(async ({ machine, host, port }) => {
+        machine.lookup = { delayMs: 2700 };
+        await using kv = await connect(`${host}:${port}`, { timeoutMs: 4000 });
+        assert.ok(kv.raft.endpoints().length > 0);
+      }),
+    );
+  }),
 
   "members connect although each lookup outlasts a connection attempt": scripted(
     async (cluster) => {

@@ -386,7 +386,9 @@ export class CallRouter implements CallOwner {
   #onLeader(route: GroupRoute, link: Link): void {
     route.leader = link;
     this.#resuming = route;
-    for (const seeker of [...route.waiting]) {
+    // A stream that fails at once waits again, for the next search.
+    const waiters = [...route.waiting];
+    for (const seeker of waiters) {
       if (!(seeker instanceof ClientCall) && route.waiting.delete(seeker)) {
         seeker.onNode(link);
       }
@@ -395,8 +397,9 @@ export class CallRouter implements CallOwner {
     const calls = [...route.waiting, ...route.backlog.takeExpired(Infinity)].filter(
       (each) => each instanceof ClientCall,
     );
+    // A call that fails at once starts a search, which must not expire the others.
+    calls.forEach((call) => route.waiting.delete(call));
     for (const call of calls.toSorted((a, b) => a.serial - b.serial)) {
-      route.waiting.delete(call);
       if (route.backlog.count > 0) {
         this.#backlogs.putLast(call);
       } else {

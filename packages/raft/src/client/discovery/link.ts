@@ -1,5 +1,4 @@
 import { RpcClient, type ClientDeps, type ClientOptions, type Connection } from "@dt/rpc";
-import { sharedLookup } from "@dt/rpc/internal";
 import { addressText } from "../../core/membership/address-text.ts";
 
 /** The network address of a node. */
@@ -39,7 +38,6 @@ export class Link {
       {
         ...options,
         ...named,
-        lookup: options.lookup ?? sharedLookup,
         address: { host: endpoint.host, port: endpoint.port },
       },
       deps,

@@ -1,5 +1,5 @@
 import type { ClientDeps, ClientTls, RpcClient } from "@dt/rpc";
-import { Capability } from "@dt/rpc/internal";
+import { Capability, sharedLookup } from "@dt/rpc/internal";
 import type { StatusReply } from "../../gen/raft.ts";
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
@@ -30,11 +30,14 @@ export class Links {
 
   constructor(endpoints: readonly Endpoint[], options: LinkOptions, deps: ClientDeps = {}) {
     this.#deps = deps;
-    this.#options = options;
+    const shared = { ...options, lookup: options.lookup ?? sharedLookup };
+    // With several names, even the first lookups take turns, so that dead names cannot block the others.
+    this.#options = endpoints.length > 1 ? shared : options;
     for (const endpoint of endpoints) {
       this.#configured.add(addressText(endpoint));
       this.to(endpoint);
     }
+    this.#options = shared;
   }
 
   /** Adopts the shortest election timeout in a node's status. */
