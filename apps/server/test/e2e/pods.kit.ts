@@ -241,7 +241,12 @@ for (const pod of [0, 1]) {
 }
 const votersOf = async (): Promise<string> => {
   const { nodes } = await admin.look();
-  return String(nodes.filter(({ role }) => role === "voter").map(({ nodeId }) => nodeId));
+  return String(
+    nodes
+      .filter(({ role }) => role === "voter")
+      .map(({ nodeId }) => nodeId)
+      .toSorted((a, b) => a - b),
+  );
 };
 await until("the new node to replace the old one", async () =>
   (await votersOf()) === "1,3,4" ? true : null,

@@ -34,7 +34,7 @@ async function agedCluster(world: World, layout: Partial<Layout> = {}): Promise<
 async function move(cluster: Cluster, names: readonly string[]): Promise<void> {
   const { world, machines } = cluster;
   const random = world.random(names.join());
-  const voters = new Set(groupsOn(machines)[0].voters);
+  const { voters } = groupsOn(machines)[0];
   await Promise.all(machines.map((machine) => machine.stop()));
   machines.forEach((machine, at) => (machine.name = names[at] as string));
   await new Nemesis(cluster, ["kill", "power"]).aimAt(async () => {
@@ -44,7 +44,7 @@ async function move(cluster: Cluster, names: readonly string[]): Promise<void> {
     }
   });
   await untilStored(cluster);
-  assert.deepEqual(new Set(groupsOn(machines)[0].voters), voters);
+  assert.deepEqual(groupsOn(machines)[0].voters, voters);
   assert.match((await cluster.complete("kv get key")).stdout, /kept/u);
 }
 

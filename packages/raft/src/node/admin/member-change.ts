@@ -252,7 +252,7 @@ export class MemberChange {
   }
 }
 
-/** Takes the nodes in `only` from the target, and all others from the current members. */
+/** Takes the nodes in `only` from the target, and all others from the current members. A node that keeps its role keeps its position. */
 export function limitTarget(
   target: MemberTarget,
   only: readonly NodeId[] | undefined,
@@ -270,7 +270,11 @@ export function limitTarget(
     ),
     ...target[role].filter(({ nodeId }) => only.includes(nodeId)),
   ];
-  return { ...target, voters: merge("voters"), observers: merge("observers") };
+  const inOrder = (role: "voters" | "observers"): Member[] => {
+    const order = [...now[role], ...target[role].map(({ nodeId }) => nodeId)];
+    return merge(role).toSorted((a, b) => order.indexOf(a.nodeId) - order.indexOf(b.nodeId));
+  };
+  return { ...target, voters: inOrder("voters"), observers: inOrder("observers") };
 }
 
 function membersOf({ voters, observers }: MemberTarget): readonly Member[] {
