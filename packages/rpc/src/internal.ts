@@ -10,6 +10,6 @@ export { Lane, pace, scheduler } from "./scheduler.ts";
 export { RAW, TextCodec } from "./service/typed-message.ts";
 export { PortListener } from "./socket/port-listener.ts";
 export { TlsStallError } from "./handshake/dial.ts";
-export { sharedLookup } from "./socket/shared-lookup.ts";
+export { createLookup, sharedLookup } from "./socket/shared-lookup.ts";
 export { relayedBy } from "./tunnel/relay.ts";
 export { Capability } from "./wire/capabilities.ts";

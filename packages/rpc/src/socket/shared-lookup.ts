@@ -14,8 +14,14 @@ const MAX_NAMES = 4096;
 
 type Result = Parameters<Parameters<LookupFunction>[2]>;
 
+interface Pending {
+  readonly fresh: Promise<Result>;
+  /** Falls back to the last good address. */
+  readonly prompt: Promise<Result>;
+}
+
 interface Name {
-  pending: Promise<Result> | null;
+  pending: Pending | null;
   lastGood: Result | null;
   hasFailedSlowly: boolean;
 }
@@ -50,18 +56,36 @@ export const firstLookup: LookupFunction = (host, options, done) => {
 
 /** Like `dns.lookup`, but concurrent callers share one lookup, and get the last good address if the resolver is slow or unavailable. */
 export const sharedLookup: LookupFunction = (host, options, done) => {
+  void share(host, options).prompt.then((result) => process.nextTick(done, ...result));
+};
+
+/** Returns a `sharedLookup` for a new client. It never gives an address that was resolved only for earlier clients. */
+export function createLookup(): LookupFunction {
+  const resolved = new WeakSet<Name>();
+  return (host, options, done) => {
+    const name = nameOf(host, options);
+    const { prompt, fresh } = share(host, options);
+    void fresh.then(([error]) => error ?? resolved.add(name));
+    void (resolved.has(name) ? prompt : fresh).then((result) => process.nextTick(done, ...result));
+  };
+}
+
+function share(host: string, options: LookupOptions): Pending {
   const name = nameOf(host, options);
-  name.pending ??= new Promise((resolve) => {
+  if (name.pending === null) {
+    const { promise: prompt, resolve } = Promise.withResolvers<Result>();
     const timer = setTimeout(() => name.lastGood && resolve(name.lastGood), SLOW_MS);
-    const ended = lookUpInTurn(host, options, name).then((result) => {
+    const fresh = lookUpInTurn(host, options, name).then((result) => {
       clearTimeout(timer);
       name.pending = null;
-      return resolve(name.lastGood ?? result);
+      resolve(name.lastGood ?? result);
+      return result;
     });
-    queue = Promise.all([queue, ended]).then(ignore);
-  });
-  void name.pending.then((result) => process.nextTick(done, ...result));
-};
+    queue = Promise.all([queue, fresh]).then(ignore);
+    name.pending = { prompt, fresh };
+  }
+  return name.pending;
+}
 
 async function lookUpInTurn(host: string, options: LookupOptions, name: Name): Promise<Result> {
   await new Promise<void>((start) => {

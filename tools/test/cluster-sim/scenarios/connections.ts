@@ -107,6 +107,16 @@ export const SCENARIOS: Scenarios = {
     { nodes: 1 },
   ),
 
+  "a new client waits for a slow resolver instead of using an earlier client's addresses": scripted(
+    async (cluster) => {
+      await (await connect(cluster.endpoints)).close();
+      cluster.machines.forEach((machine) => (machine.lookup = { delayMs: 1500 }));
+      const startMs = performance.now();
+      await (await connect(cluster.endpoints)).close();
+      assert.ok(performance.now() - startMs >= 1500);
+    },
+  ),
+
   "two clients with one slow name each connect at the same time": scripted(async (cluster) => {
     await Promise.all(
       cluster.nodes.slice(1).map(async ({ machine, host, port }) => {

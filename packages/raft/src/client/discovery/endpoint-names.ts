@@ -1,5 +1,5 @@
 import { isIP, type LookupFunction } from "node:net";
-import { sharedLookup } from "@dt/rpc/internal";
+import { createLookup } from "@dt/rpc/internal";
 import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 import { addressText } from "../../core/membership/address-text.ts";
@@ -22,7 +22,7 @@ export class EndpointNames {
   /** `onMoved` is called for each link that is replaced or removed. */
   constructor(links: Links, lookup: LookupFunction | undefined, onMoved: (link: Link) => void) {
     this.#links = links;
-    this.#lookup = lookup ?? sharedLookup;
+    this.#lookup = lookup ?? createLookup();
     this.#onMoved = onMoved;
   }
 

@@ -1,5 +1,5 @@
 import type { ClientDeps, ClientTls, RpcClient } from "@dt/rpc";
-import { Capability, sharedLookup } from "@dt/rpc/internal";
+import { Capability, createLookup } from "@dt/rpc/internal";
 import type { StatusReply } from "../../gen/raft.ts";
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
@@ -30,7 +30,7 @@ export class Links {
 
   constructor(endpoints: readonly Endpoint[], options: LinkOptions, deps: ClientDeps = {}) {
     this.#deps = deps;
-    const shared = { ...options, lookup: options.lookup ?? sharedLookup };
+    const shared = { ...options, lookup: options.lookup ?? createLookup() };
     // With several names, even the first lookups take turns, so that dead names cannot block the others.
     this.#options = endpoints.length > 1 ? shared : options;
     for (const endpoint of endpoints) {
