@@ -94,6 +94,8 @@ function complete(
     nodeId: node.id === AUTO ? 0 : node.id,
     ...(node.rejoin && { rejoins: true }),
     ...(cluster.seed && { seed: cluster.seed }),
+    ...(node.failoverBehindProxy && { failoverBehindProxy: true }),
+    ...(node.probeMtu && { probeMtu: true }),
     ...(node.deleteMovedReplicas && { deleteMovedReplicas: true }),
     ...labelsOf(node),
     members: Object.freeze(members),

@@ -68,6 +68,10 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
    * are deleted without that call. A few small files with the term and the vote must stay. Default: false.
    */
   readonly deleteMovedReplicas?: boolean | undefined;
+  /** See `RaftServerConfig.failoverBehindProxy` of `dt/raft`. Default: false. */
+  readonly failoverBehindProxy?: boolean | undefined;
+  /** See `RaftServerConfig.probeMtu` of `dt/raft`. Default: false. */
+  readonly probeMtu?: boolean | undefined;
   /** The default options of all groups. */
   readonly group?: GroupOptions | undefined;
   /** The options of each group's log. */

@@ -185,6 +185,7 @@ function resolve(options: NodeOptions<unknown>) {
       ...(listen && { listen }),
       ...(advertise && { advertise }),
     },
+    links: { failoverBehindProxy: options.failoverBehindProxy, probeMtu: options.probeMtu },
     labels,
     kinds,
     deletesMoved: (kind: string): boolean =>
@@ -238,6 +239,7 @@ class NodeHost {
     const raft = new RaftServer(
       {
         ...identity,
+        ...settings.links,
         zone: settings.labels.zone,
         leaderPriority: (id, groupId) => this.#metadata?.leaderPriority(id, groupId) ?? 0,
         stores: directory.peers,

@@ -21,8 +21,8 @@ export interface CoreOptions {
   /** Runs a pre-vote before starting a new term. Default true. */
   readonly preVote: boolean;
   /**
-   * Starts an election as soon as the leader has closed its connections and new ones fail. It has no effect with `leaseReads`, or
-   * without `preVote`. Turn it off if one proxy carries all of a node's traffic and drops connections while it restarts. Default true.
+   * Starts an election as soon as the leader has closed its connections and refuses new ones. It has no effect with `leaseReads`, or
+   * without `preVote`. Turn it off if one proxy carries all of a node's traffic and refuses connections while it restarts. Default true.
    */
   readonly fastFailover?: boolean;
   /**

@@ -172,6 +172,8 @@ export class RaftServer {
       processId,
       isMember,
       leaderPriority: config.leaderPriority,
+      failoverBehindProxy: config.failoverBehindProxy,
+      probeMtu: config.probeMtu,
       hasSystemClock: deps.clock === undefined,
       isFounding: members.length > 0,
       stores,

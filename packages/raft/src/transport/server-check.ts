@@ -11,6 +11,8 @@ export const FRAME_OVERHEAD_BYTES = 4096;
 export function checkSettings(settings: {
   readonly zone?: unknown;
   readonly leaderPriority?: unknown;
+  readonly failoverBehindProxy?: unknown;
+  readonly probeMtu?: unknown;
   readonly maxSnapshotSends?: number;
   readonly maxSnapshotReceives?: number;
 }): void {
@@ -18,6 +20,8 @@ export function checkSettings(settings: {
   checker.check(settings, {
     zone: is.optional(is.string),
     leaderPriority: is.optional(is.func),
+    failoverBehindProxy: is.optional(is.boolean),
+    probeMtu: is.optional(is.boolean),
     maxSnapshotSends: limit,
     maxSnapshotReceives: limit,
   });

@@ -123,6 +123,16 @@ export interface RaftServerConfig {
    * be the same on all nodes. Default: all voters are equal.
    */
   readonly leaderPriority?: LeaderPriority | undefined;
+  /**
+   * Starts fast failover also if the leader's address accepts connections and then closes them, as a container's published port does.
+   * If one proxy carries all of a node's traffic, its restart then causes an election. Default: false.
+   */
+  readonly failoverBehindProxy?: boolean | undefined;
+  /**
+   * Sends each member a full-size ping every 10 seconds, and treats a link that drops it as down.
+   * A leader with a wrong MTU then steps down even if no large write reaches it. Default: false.
+   */
+  readonly probeMtu?: boolean | undefined;
   /** Maximum numbers of concurrent snapshot sends and receives across all groups. Default 2 each. */
   readonly maxSnapshotSends?: number;
   /** See `maxSnapshotSends`. Default 2. */

@@ -14,7 +14,7 @@ const PATIENT = { electionTimeoutMinMs: 3_600_000, electionTimeoutMaxMs: 3_700_0
 const FAST = { electionTimeoutMinMs: 600, electionTimeoutMaxMs: 700, heartbeatMs: 40, tickMs: 10 };
 
 /** Three nodes, each behind a proxy. Node 1 leads all groups, which are quiescent. */
-async function start(leaderPriority?: RaftServerConfig["leaderPriority"]) {
+async function start(config: Partial<RaftServerConfig> = {}) {
   const addresses = (await freePorts(6)).map((port) => ({ host: "127.0.0.1", port }));
   const members = addresses.slice(3).map((address, at) => ({ ...address, nodeId: at + 1 }));
   const relays = await Promise.all(members.map((each, at) => Relay.start(each, addresses[at]!)));
@@ -25,7 +25,7 @@ async function start(leaderPriority?: RaftServerConfig["leaderPriority"]) {
         nodeId,
         members,
         listen: addresses[at]!,
-        leaderPriority,
+        ...config,
       }),
   );
   onTestFinished(async () => void (await Promise.all(servers.map((server) => server.close(0)))));
@@ -70,19 +70,26 @@ test("the groups of a crashed node elect leaders on both other nodes without a t
   await expect.poll(leaders).toEqual([3, 2, 3, 2, 3, 2]);
 });
 
-test("they do so behind a proxy that accepts connections and then closes them", async () => {
-  const { servers, relays, leaders } = await start();
-  const closing = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
-  onTestFinished(() => void closing.close());
-  await once(closing, "listening");
-  await servers[0]!.transport.close();
-  relays[0]!.target = { host: "127.0.0.1", port: (closing.address() as AddressInfo).port };
-  relays[0]!.reset();
-  await expect.poll(() => leaders().every((id) => id > 1)).toBe(true);
-});
+test.for([true, false])(
+  "failoverBehindProxy %s decides whether a proxy that accepts and closes starts a failover",
+  async (failoverBehindProxy) => {
+    const { servers, relays, leaders } = await start({ failoverBehindProxy });
+    const refusals = vi.spyOn(servers[2]!.groups()[0]!, "onRefused");
+    const closing = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+    onTestFinished(() => void closing.close());
+    await once(closing, "listening");
+    await servers[0]!.transport.close();
+    relays[0]!.target = { host: "127.0.0.1", port: (closing.address() as AddressInfo).port };
+    relays[0]!.reset();
+    await until(() => refusals.mock.calls.length >= 5);
+    await expect
+      .poll(() => leaders().map((id) => id > 1))
+      .toEqual(GROUPS.map(() => failoverBehindProxy));
+  },
+);
 
 test("they elect the node of the higher priority", async () => {
-  const { leaders, crash } = await start((nodeId) => (nodeId === 2 ? 0 : 1));
+  const { leaders, crash } = await start({ leaderPriority: (nodeId) => (nodeId === 2 ? 0 : 1) });
   await crash();
   await expect.poll(leaders).toEqual(GROUPS.map(() => 3));
 });

@@ -36,6 +36,8 @@ const PASSED = [
   "dataDir",
   "kinds",
   "deleteMovedReplicas",
+  "failoverBehindProxy",
+  "probeMtu",
   "group",
   "storage",
   "rpc",

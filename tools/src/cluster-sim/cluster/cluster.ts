@@ -97,6 +97,7 @@ export class Cluster {
       node: {
         ...(hasPods ? { id: "auto", rejoin: true } : { id: machine.nodeId }),
         deleteMovedReplicas: true,
+        ...settings["node"],
         zone: zones === 0 ? "" : this.zoneOf(machine),
       },
       advertise: { host: machine.name, port: PORT },

@@ -117,7 +117,23 @@ export const SCENARIOS: Scenarios = {
     assert.equal(rejected, 0);
   }),
 
-  "a leader whose link drops large packets is replaced although no write reaches it": scripted(
+  "small writes continue through resets although every link drops large packets": scripted(
+    async (cluster) => {
+      const kv = await connectKv(cluster.endpoints, { ...PATIENT, session: true });
+      await sleep(70_000);
+      inject(cluster, "mtu", cluster.machines.slice(0, 1));
+      inject(cluster, "mtu", cluster.machines.slice(1, 2));
+      for (const machine of cluster.machines) {
+        inject(cluster, "reset", [machine])();
+        await sleep(15_000);
+        const startMs = performance.now();
+        await kv.put("key", "small");
+        assert.ok(performance.now() - startMs < 1000);
+      }
+    },
+  ),
+
+  "with probeMtu, a leader whose link drops large packets is replaced without a write": scripted(
     async (cluster) => {
       const { machine } = await until("a leader", () => groupsOn(cluster.machines)[0].leader);
       await sleep(5000);
@@ -128,6 +144,7 @@ export const SCENARIOS: Scenarios = {
         machine.nodeId,
       );
     },
+    { settings: { node: { probeMtu: true } } },
   ),
 
   "a leader whose link drops the packets of a small entry is replaced": wrongMtu(3000),

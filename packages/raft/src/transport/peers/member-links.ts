@@ -20,7 +20,7 @@ import { encodeLeaderHint } from "../wire/status-codec.ts";
 import { storeCapabilities } from "../handshake/store-check.ts";
 import type { StoreRegistry } from "../handshake/store-registry.ts";
 import { announcedStartMs, type HistoryFence } from "../handshake/history-fence.ts";
-import { probeMtu } from "./mtu-probe.ts";
+import { MtuProbe } from "./mtu-probe.ts";
 import { UrgentWindow } from "./urgent-window.ts";
 
 export interface MemberLinksConfig {
@@ -40,6 +40,10 @@ export interface MemberLinksConfig {
   readonly fence?: HistoryFence | undefined;
   /** @internal */
   readonly leaderPriority?: ((nodeId: NodeId, groupId: number) => number) | undefined;
+  /** @internal */
+  readonly failoverBehindProxy?: boolean | undefined;
+  /** @internal */
+  readonly probeMtu?: boolean | undefined;
   /** Options for connections to other members; see `@dt/rpc`. */
   readonly rpc: Omit<ClientOptions, "address" | "identity">;
 }
@@ -51,6 +55,7 @@ export interface MemberLink {
   readonly urgent: RpcClient;
   /** Null before `urgent` first connects. */
   window: UrgentWindow | null;
+  readonly mtu: MtuProbe;
   /** When the link was created, in performance.now() time. */
   readonly sinceMs: number;
   /** The `Feature` bits from the node's latest handshake. */
@@ -66,8 +71,8 @@ export interface MemberLink {
 export interface LinkEvents {
   /** The connection to the node has ended. */
   onLost(peer: NodeId): void;
-  /** An attempt to connect to the node has failed without a timeout or a rejection. A proxy may have accepted and closed it. */
-  onRefused?(peer: NodeId): void;
+  /** An attempt to connect to the node has failed with this system error. */
+  onRefused?(peer: NodeId, errno: string): void;
   /** The node rejected a message because it does not currently host the group. */
   onGroupMissing(peer: NodeId, groupId: number): void;
 }
@@ -86,9 +91,6 @@ const TRY_MS = 1000;
 /** Once this share of the send buffer is used, each group gets a small window. An overflow would make groups send theirs again. */
 const BACKLOG_SHARE = 1 / 8;
 const BACKLOG_WINDOW_BYTES = 32 << 10;
-
-/** Shorter than the peer timeout, which would end the probe with another error. */
-const PROBE_TIMEOUT_MS = 3000;
 
 /**
  * This node's outgoing connections. There is a link to every member of its groups, and to non-members that
@@ -416,6 +418,9 @@ export class MemberLinks {
       client,
       urgent,
       window: null,
+      mtu: new MtuProbe(client, urgent, this.#config.probeMtu === true, (...failure) =>
+        this.#onPingFailed(peer, ...failure),
+      ),
       sinceMs,
       features: 0,
       level: 0,
@@ -444,7 +449,7 @@ export class MemberLinks {
     });
     client.onAttemptFailed(({ fault }) => {
       if (fault.code === "DT_RPC_CONNECT") {
-        this.#events.onRefused?.(peer);
+        this.#events.onRefused?.(peer, fault.errno);
       }
       this.#isCopy ||=
         fault.code === "DT_RPC_REFUSED" && fault.remoteCode === "DT_RAFT_WRONG_STORE";
@@ -456,9 +461,6 @@ export class MemberLinks {
       meet(connection);
       link.window = new UrgentWindow(connection, (err) => this.#onPingFailed(peer, err, false));
     });
-    probeMtu([client, urgent], PROBE_TIMEOUT_MS, (...failure) =>
-      this.#onPingFailed(peer, ...failure),
-    );
     urgent.connect().catch(() => {}); // The main connection logs the failure.
     client.connect().catch((error: unknown) => {
       // This is only the first failure. The client keeps reconnecting.

@@ -3,46 +3,73 @@ import { TlsStallError } from "@dt/rpc/internal";
 
 /** Larger than a jumbo frame. */
 const PADDING = Buffer.alloc(10 << 10);
-/** The link may also drop the large writes of clients, so that no append ever reveals the fault. */
+/** Every link carries a message of this size. */
+const SMALL_BYTES = 512;
+/** How long a message determines the size of the probes. */
+const RECENT_MS = 60_000;
+/** Shorter than the peer timeout, which would end the probe with another error. */
+const TIMEOUT_MS = 3000;
 const PROBE_EVERY_MS = 10_000;
 
+/** `isSizeSuspected` means that large packets timed out just after small ones had arrived. With TLS, the handshake already stalls. */
+type OnFailed = (error: unknown, isSizeSuspected: boolean) => void;
+
 /**
- * Makes a link that drops full-size packets fail completely. Otherwise heartbeats would keep a leader in office that cannot
- * replicate. After one connection is lost, the other one and each new one get a large ping, which TCP lets no heartbeat or vote overtake.
- * `onFailed` learns whether large packets timed out just after small ones had arrived. With TLS, the handshake already stalls.
+ * Makes a link that drops the packets of its entries fail completely. Otherwise heartbeats would keep a leader in office that cannot
+ * replicate. After one connection is lost, the other one and each new one get a ping, which TCP lets no heartbeat or vote overtake.
+ * The ping is no larger than a recent message, so a link that only needs small packets keeps working.
  */
-export function probeMtu(
-  clients: readonly [bulk: RpcClient, urgent: RpcClient],
-  timeoutMs: number,
-  onFailed: (error: unknown, isSizeSuspected: boolean) => void,
-): void {
-  let wasLost = false;
-  const probe = (connection: Connection | null, isNew: boolean): void => {
-    if (connection?.isOpen === true) {
-      const body = PADDING.subarray(0, connection.peer.limits.maxFrameBytes / 2);
-      connection
-        .request(PING_COMMAND, body, { timeoutMs })
-        .catch((error: unknown) =>
-          onFailed(error, isNew && error instanceof RpcError && error.code === "DT_RPC_TIMEOUT"),
-        );
+export class MtuProbe {
+  readonly #onFailed: OnFailed;
+  /** See `RaftServerConfig.probeMtu`. */
+  readonly #isAlwaysOn: boolean;
+  #bytes = 0;
+  #untilMs = 0;
+
+  constructor(bulk: RpcClient, urgent: RpcClient, isAlwaysOn: boolean, onFailed: OnFailed) {
+    this.#onFailed = onFailed;
+    this.#isAlwaysOn = isAlwaysOn;
+    if (isAlwaysOn) {
+      urgent.onConnect((connection) => {
+        const timer = setInterval(() => this.#probe(connection, false), PROBE_EVERY_MS).unref();
+        connection.onClose(() => clearInterval(timer));
+      });
     }
-  };
-  clients[1].onConnect((connection) => {
-    const timer = setInterval(() => probe(connection, false), PROBE_EVERY_MS).unref();
-    connection.onClose(() => clearInterval(timer));
-  });
-  for (const client of clients) {
-    client.onConnect((connection) => probe(wasLost ? connection : null, true));
-    client.onAttemptFailed((error) => {
-      if (error.cause instanceof TlsStallError) {
-        onFailed(error, true);
-      }
-    });
-    client.onDisconnect(() => {
-      wasLost = true;
-      for (const { connection } of clients) {
-        probe(connection, false);
-      }
-    });
+    let wasLost = false;
+    for (const client of [bulk, urgent]) {
+      client.onConnect((connection) => this.#probe(wasLost ? connection : null, true));
+      client.onAttemptFailed((error) => {
+        if (error.cause instanceof TlsStallError) {
+          onFailed(error, true);
+        }
+      });
+      client.onDisconnect(() => {
+        wasLost = true;
+        this.#probe(bulk.connection, false);
+        this.#probe(urgent.connection, false);
+      });
+    }
+  }
+
+  onSent(bytes: number): void {
+    if (bytes > SMALL_BYTES && (bytes >= this.#bytes || performance.now() > this.#untilMs)) {
+      this.#bytes = Math.min(bytes, PADDING.length);
+      this.#untilMs = performance.now() + RECENT_MS;
+    }
+  }
+
+  #probe(connection: Connection | null, isNew: boolean): void {
+    if (this.#isAlwaysOn) {
+      this.onSent(Infinity);
+    }
+    if (connection?.isOpen === true && performance.now() < this.#untilMs) {
+      const bytes = Math.min(this.#bytes, connection.peer.limits.maxFrameBytes / 2);
+      connection
+        .request(PING_COMMAND, PADDING.subarray(0, bytes), { timeoutMs: TIMEOUT_MS })
+        .catch((error: unknown) => {
+          const hasTimedOut = error instanceof RpcError && error.code === "DT_RPC_TIMEOUT";
+          this.#onFailed(error, isNew && hasTimedOut);
+        });
+    }
   }
 }

@@ -129,7 +129,7 @@ export class RpcTransport implements RaftTransport {
     this.#logger = logger;
     this.#links = new MemberLinks(config, logger, {
       onLost: (peer) => this.#onLost(peer),
-      onRefused: (peer) => this.#onRefused(peer),
+      onRefused: (peer, errno) => this.#onRefused(peer, errno),
       onGroupMissing: (peer, groupId) => this.#receivers.get(groupId)?.onUnreachable(peer),
     });
     server.commands.on(MEMBER_ADDRESS_COMMAND, (request, body, start, end) =>
@@ -291,8 +291,14 @@ export class RpcTransport implements RaftTransport {
         this.#incarnation = incarnation;
         const client = isBulk(kind) && !isUrgent ? link.client : fastestOf(link);
         isSent = client.oneWay(messageCommand(kind), groupId, encode, message);
-        if (isUrgent && kind === MessageKind.append) {
-          link.window?.add(byteLength(message.batches));
+        if (kind === MessageKind.append) {
+          const bytes = byteLength(message.batches);
+          link.mtu.onSent(bytes);
+          if (isUrgent) {
+            link.window?.add(bytes);
+          }
+        } else if (kind === MessageKind.snapshotChunk) {
+          link.mtu.onSent(message.bytes.length);
         }
       }
     } catch (err) {
@@ -443,10 +449,12 @@ export class RpcTransport implements RaftTransport {
   }
 
   /** A node behind a restarting proxy also refuses connections, but keeps those that it has opened. */
-  #onRefused(peer: NodeId): void {
-    const isDown = ![...this.#server.connections].some(
-      ({ peer: { nodeId, role } }) => nodeId === peer && role === MEMBER_ROLE,
-    );
+  #onRefused(peer: NodeId, errno: string): void {
+    const isDown =
+      (errno === "ECONNREFUSED" || this.#config.failoverBehindProxy === true) &&
+      ![...this.#server.connections].some(
+        ({ peer: { nodeId, role } }) => nodeId === peer && role === MEMBER_ROLE,
+      );
     for (const receiver of this.#receivers.values()) {
       receiver.onRefused?.(peer);
       if (isDown) {
