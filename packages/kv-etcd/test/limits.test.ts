@@ -266,6 +266,25 @@ test("a watch receives a delete of many keys in one response, and continues", as
   expect(counts).toEqual([2500, 1]);
 });
 
+test("each message of a JSON watch is one HTTP chunk with a whole revision", async () => {
+  await fill(2500, 1);
+  const body = JSON.stringify(writeJson(messageType("WatchRequest"), { create_request: ALL }));
+  let text = "";
+  openSocket()
+    .on("data", (bytes: Buffer) => (text += bytes.toString()))
+    .write(`POST /v3/watch HTTP/1.1\r\nhost: a\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  await until(() => text.includes("created"));
+  await overJson("DeleteRange", ALL);
+  await overJson("Put", { key: keyOf(0), value: Buffer.from("last") });
+  await until(() => text.includes(btoa("last")) && text.endsWith("\r\n"));
+  const chunks = text.slice(text.indexOf("\r\n\r\n") + 4).matchAll(/([^\r]*)\r\n([^\r]*)\r\n/gu);
+  const counts = Array.from(chunks, ([, size, chunk = ""]) => {
+    expect(size).toBe(chunk.length.toString(16));
+    return (JSON.parse(chunk) as { result: Reply }).result.events?.length ?? 0;
+  });
+  expect(counts).toEqual([0, 2500, 1]);
+});
+
 test("the gateway accepts 64-bit numbers, several watches in one body and pipelining, and rejects GET", async () => {
   const id = "7587869753162334985";
   expect(await post("lease/grant", `{"TTL":600,"ID":${id}}`)).toMatchObject({ ID: id });

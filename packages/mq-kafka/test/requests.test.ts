@@ -455,3 +455,11 @@ test("describes the members of a native group", async () => {
     Buffer.concat([int16(0), int32(1), text("orders"), int32(1), int32(0), int32(0)]),
   ]);
 });
+
+test.each(["__consumer_offsets", "__transaction_state"])(
+  "asking for %s creates no topic",
+  async (name) => {
+    const asking = { topics: [{ name }], allowAutoTopicCreation: true };
+    await expect.poll(() => errors(send("metadata", asking, 8))).toEqual([3]);
+  },
+);

@@ -1,3 +1,4 @@
+import { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { memoryBudget } from "@dt/rpc";
 import { pace, Reservation } from "@dt/rpc/internal";
@@ -92,7 +93,11 @@ export class ResponseWriter {
     begin: (length: number | null) => void,
     [prefix, suffix]: readonly [string, string],
   ): Promise<void> {
-    if (response instanceof SlicedResponse) {
+    const stream = this.#stream;
+    const isChunkedStream = stream instanceof ServerResponse && stream.chunkedEncoding;
+    if (response instanceof SlicedResponse && isChunkedStream) {
+      await this.#sendChunk(stream, type, response, [prefix, suffix]);
+    } else if (response instanceof SlicedResponse) {
       const joiner = new JsonJoiner(prefix);
       for await (const { message } of response.slices) {
         await this.#write(Buffer.from(joiner.add(writeJson(type, message))), () => begin(null));
@@ -106,6 +111,42 @@ export class ResponseWriter {
       await this.#write(bytes, () => begin(bytes.length));
     }
     this.#end();
+  }
+
+  /**
+   * Sends all slices as one HTTP chunk, because clients such as etcd3gw parse each chunk of a stream as a message.
+   * A chunk starts with its length. The slices are encoded twice, so that only one is in memory.
+   */
+  async #sendChunk(
+    stream: ServerResponse,
+    type: protobuf.Type,
+    { slices }: SlicedResponse,
+    [prefix, suffix]: readonly [string, string],
+  ): Promise<void> {
+    const builders: Slice["again"][] = [];
+    const measured = new JsonJoiner(prefix);
+    let length = 0;
+    for await (const { message, again } of slices) {
+      builders.push(again);
+      length += Buffer.byteLength(measured.add(writeJson(type, message)));
+      if (!(await this.#nextSlice())) {
+        return;
+      }
+    }
+    const end = measured.end() + suffix;
+    const write = (text: string): Promise<void> => this.#write(Buffer.from(text), () => {});
+    const joiner = new JsonJoiner(prefix);
+    // Otherwise Node makes a chunk of each write. A failure from here on closes the connection.
+    stream.chunkedEncoding = false;
+    await write(`${(length + end.length).toString(16)}\r\n`);
+    for (const build of builders) {
+      await write(joiner.add(writeJson(type, await build())));
+      if (!(await this.#nextSlice())) {
+        return;
+      }
+    }
+    await write(`${end}\r\n`);
+    stream.chunkedEncoding = true;
   }
 
   /** Waits for a turn. Resolves with false if the client has disconnected. */

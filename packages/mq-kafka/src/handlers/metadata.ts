@@ -33,6 +33,8 @@ const MAX_CREATED_TOPICS = 100;
 /** The estimated heap of one partition in a Metadata response. */
 const PARTITION_BYTES = 400;
 const BROKER_ENDPOINT = 1;
+/** Monitoring tools ask for Kafka's internal topics, which dt does not have. */
+const INTERNAL_TOPICS = new Set(["__consumer_offsets", "__transaction_state"]);
 
 export async function describeCluster(
   host: KafkaHost,
@@ -182,7 +184,7 @@ function checkTopic(
   if (!isCurrent) {
     return ErrorCode.leaderNotAvailable;
   }
-  if (!isAutomatic) {
+  if (!isAutomatic || INTERNAL_TOPICS.has(name)) {
     return ErrorCode.unknownTopicOrPartition;
   }
   return mayCreate(host, peer, name) ? null : ErrorCode.topicDenied;
