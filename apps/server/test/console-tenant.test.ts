@@ -404,6 +404,10 @@ test("the etcd store is browsed, watched and edited, and its history limits are 
   await page.getByLabel("Store").selectOption("etcd");
   await page.getByRole("link", { name: "/shop/", exact: true }).click();
   await shows(".excerpt", ["one"]);
+  await etcd.put("proxy.routes").value("x");
+  await etcd.put("/proxy-foreign").value("x");
+  await acl.setBytePrefix("shop", "read", "proxy", groupId);
+  expect((await call("browse?store=etcd&find=o")).body).toContain("proxy.routes");
   for (const query of ["key=/shop", "find=o"]) {
     expect((await call(`browse?store=etcd&${query}`)).body).not.toContain("foreign");
   }

@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { promisify } from "node:util";
+import { ClusterAcl } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
 import { parseScramSecret, makeScramSecret } from "@dt/rpc";
 import { needsPrograms, until } from "@dt/test-kit";
@@ -162,6 +163,62 @@ test("an administrator manages permissions through the etcd API", async () => {
   await expect(root.user("carol").create("secret")).rejects.toThrow(
     "users are defined in the nodes' configuration files",
   );
+});
+
+test.each([
+  ["traefik", "/traefik"],
+  ["/apisix", "apisix"],
+  ["seaweedfs.", "seaweedfs"],
+])("a permission on the byte prefix %s does not cover %s", async (prefix, other) => {
+  const [root, bob] = [clientOf("root"), clientOf("bob")];
+  const native = new KvClient(node.connect("bob"), { groupId, flat: true });
+  const role = await root.role("bytes").create();
+  onTestFinished(async () => void (await role.delete()));
+  await root.user("bob").addRole("bytes");
+  const range = Range.prefix(prefix);
+  const key = `${prefix}2/a`;
+  await role.grant({ permission: "Readwrite", range });
+  await bob.put(key).value("1");
+  await native.put(key, "2");
+  await expect(native.put(other, "1")).rejects.toMatchObject({ code: "DT_KV_DENIED" });
+
+  const permission = { permission: "Read", range } as const;
+  await role.grant(permission);
+  expect(await role.permissions()).toEqual([permission]);
+  expect(await bob.getAll().prefix(prefix).strings()).toEqual({ [key]: "2" });
+  expect(await node.acl.canI({ right: "read", key, of: groupId, user: "scram:bob" })).toMatchObject(
+    { isAllowed: true },
+  );
+  for (const call of [
+    bob.put(key).value("3"),
+    bob.get(other),
+    bob.getAll().prefix(prefix.slice(0, -1)),
+    bob.getAll().inRange({ start: prefix, end: "z" }),
+  ]) {
+    await expect(call.exec()).rejects.toThrow("permission denied");
+  }
+  await expect(new KvClient(node.connect("bob"), { groupId: 1 }).get(key)).rejects.toMatchObject({
+    code: "DT_KV_DENIED",
+  });
+  await expect(
+    new ClusterAcl(node.connect("bob")).setBytePrefix("bytes", "write", prefix, groupId),
+  ).rejects.toMatchObject({ code: "DT_SERVER_RIGHTS_DENIED" });
+
+  await root.put(other).value("secret");
+  const asBob = { ca: node.ca, headers: { Authorization: `Basic ${btoa("bob:bob")}` } };
+  const overHttp = (each: string) => ask(node.httpPort, `/v1/kv/${each}?store=etcd`, asBob);
+  expect([(await overHttp(key)).status, (await overHttp(other)).status]).toEqual([200, 403]);
+  // A client for trees ignores a leading slash.
+  const asTree = new KvClient(node.connect("bob"), { groupId });
+  expect(await asTree.get(other).catch(() => null)).toBeNull();
+
+  // The directory of the same name is a separate grant.
+  await role.grant({ permission: "Read", range: Range.prefix(`${prefix}/`) });
+  expect(await role.permissions()).toHaveLength(2);
+  await role.revoke(permission);
+  await expect(role.revoke(permission)).rejects.toThrow("not granted");
+  await expect(bob.get(key).exec()).rejects.toThrow("permission denied");
+  expect(await bob.get(`${prefix}/a`)).toBeNull();
 });
 
 test("the gateway accepts tokens", async () => {

@@ -26,7 +26,12 @@ export interface EtcdUser {
 export interface EtcdRole {
   readonly name: string;
   /** Each grant covers a key and everything below it. Write permission implies read permission. */
-  readonly grants: readonly { readonly right: KvRight; readonly prefix: string }[];
+  readonly grants: readonly {
+    readonly right: KvRight;
+    readonly prefix: string;
+    /** The grant covers every key that starts with the prefix instead. */
+    readonly isBytePrefix?: boolean | undefined;
+  }[];
 }
 
 /** Manages users and roles for administrators. Changes may reject with an `EtcdError`. */
@@ -38,6 +43,8 @@ export interface EtcdRoles {
   remove(name: string): Promise<void>;
   grant(role: string, right: KvRight, prefix: string): Promise<void>;
   revoke(role: string, prefix: string): Promise<void>;
+  /** Sets the permission on every key that starts with an ASCII prefix. Null revokes it. Default: unsupported. */
+  setBytePrefix?(role: string, right: KvRight | null, prefix: string): Promise<void>;
   /** Adds roles to a user and removes others. */
   assign(user: string, added: readonly string[], removed: readonly string[]): Promise<void>;
   /** Returns these roles with changes attributed to a client, whose permission has been checked. Default: unchanged. */

@@ -209,8 +209,10 @@ async function canI(
   options: SpaceOptions & { readonly as?: string },
 ): Promise<void> {
   const { as: user } = options;
+  // In a flat store, a leading slash is part of the key.
+  const asked = options.group === CONFIG_GROUP_ID ? trimKey(key) : key;
   const response = await withCluster(context, options, true, (client) =>
-    new ClusterAcl(client).canI({ right, key: trimKey(key), of: spaceOf(options), user }),
+    new ClusterAcl(client).canI({ right, key: asked, of: spaceOf(options), user }),
   );
   const { isAllowed, reason } = response;
   await printOutput(
@@ -274,10 +276,10 @@ function printRoles(
 ): Promise<void> {
   const shown = roles.filter(({ name }) => only === undefined || name === only);
   const rows = shown.flatMap(({ name, grants }) =>
-    grants.map(({ right, prefix, groupId, isTopic }) => [
+    grants.map(({ right, prefix, groupId, isTopic, isBytePrefix }) => [
       name,
       right,
-      prefix || "/",
+      isBytePrefix === true ? `${prefix} (byte prefix)` : prefix || "/",
       isTopic ? "topics" : groupId,
     ]),
   );

@@ -48,7 +48,7 @@ export class ClusterRoles implements EtcdRoles {
       name,
       grants: grants
         .filter((grant) => grant.groupId === groupId)
-        .map(({ right, prefix }) => ({ right: right === "read" ? "read" : "write", prefix })),
+        .map((grant) => ({ ...grant, right: grant.right === "read" ? "read" : "write" })),
     }));
   }
 
@@ -69,6 +69,12 @@ export class ClusterRoles implements EtcdRoles {
   async revoke(role: string, prefix: string): Promise<void> {
     await this.#acl()
       .revoke(role, prefix, await this.#groupId())
+      .catch(toEtcdError);
+  }
+
+  async setBytePrefix(role: string, right: "read" | "write" | null, prefix: string): Promise<void> {
+    await this.#acl()
+      .setBytePrefix(role, right, prefix, await this.#groupId())
       .catch(toEtcdError);
   }
 

@@ -65,8 +65,21 @@ export function toStoredGrant(grant: Grant): object {
   return grant.right === "create" ? { ...grant, right: "write", mayCreate: true } : grant;
 }
 
-/** Unknown fields are preserved. */
-const ROLE = z.looseObject({ grants: z.array(STORED_GRANT) });
+/** Covers every key that starts with the prefix. Only ASCII is spelled alike on the etcd port and the native port. */
+const BYTE_GRANT = z.object({
+  right: z.enum(["read", "write"]),
+  prefix: z.string().regex(/^\p{ASCII}+$/u, "must be one or more ASCII characters"),
+  groupId: z
+    .int()
+    .min(CONFIG_GROUP_ID + 1)
+    .max(0xffff_ffff),
+});
+
+/** Unknown fields are preserved, so 0.5.0 and earlier keep `byteGrants`, although they do not apply them. */
+const ROLE = z.looseObject({
+  grants: z.array(STORED_GRANT),
+  byteGrants: z.array(BYTE_GRANT).optional(),
+});
 const USER = z.looseObject({ roles: z.array(roleName) });
 const SWITCH = z.looseObject({ isOn: z.boolean() });
 
@@ -79,7 +92,7 @@ const QUOTA = z.object({
 const QUOTAS = z.looseObject({ quotas: z.array(QUOTA) });
 
 export type Quota = Readonly<z.output<typeof QUOTA>>;
-export type Grant = Readonly<z.output<typeof GRANT>>;
+export type Grant = Readonly<z.output<typeof GRANT> & { isBytePrefix?: true }>;
 export type RoleEntry = Readonly<z.output<typeof ROLE>>;
 export type UserEntry = Readonly<z.output<typeof USER>>;
 
@@ -91,6 +104,11 @@ export const decodeQuotas = decoder(QUOTAS);
 
 function decoder<T>(schema: z.ZodType<T>): (bytes: Buffer) => T | null {
   return (bytes) => schema.safeParse(tryParseJson(bytes)).data ?? null;
+}
+
+export function grantsOfRole(role: RoleEntry | null): Grant[] {
+  const { grants = [], byteGrants = [] } = role ?? {};
+  return [...grants, ...byteGrants.map((grant): Grant => ({ ...grant, isBytePrefix: true }))];
 }
 
 export function roleKey(name: string): string {
@@ -108,8 +126,9 @@ export function nameIn(key: string): string {
 }
 
 /** Validates the parts of a change. An empty result means that the change can be stored. */
-export function problemsOfGrant(role: string, grant: unknown): string[] {
-  return [...problemsOf("role", roleName, role), ...problemsOf("grant", GRANT, grant)];
+export function problemsOfGrant(role: string, grant: unknown, isBytePrefix: boolean): string[] {
+  const schema = isBytePrefix ? BYTE_GRANT : GRANT;
+  return [...problemsOf("role", roleName, role), ...problemsOf("grant", schema, grant)];
 }
 
 export function problemsOfQuota(quota: unknown): string[] {

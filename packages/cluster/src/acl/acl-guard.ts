@@ -119,9 +119,7 @@ export class AclGuard implements KvGuard {
     isPrefix: boolean,
   ): boolean {
     const principal = this.#principalOf(identity);
-    // Keys of a flat store may start with a slash. Prefixes never do.
-    const path = key.startsWith("/") ? key.slice(1) : key;
-    return principal === null || principal.find(right, groupId, path, isPrefix) !== null;
+    return principal === null || principal.find(right, groupId, key, isPrefix) !== null;
   }
 
   /** Returns the grants of an identity, or null if the ACL does not restrict it. */

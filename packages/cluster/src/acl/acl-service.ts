@@ -24,6 +24,7 @@ import {
 } from "../gen/rights.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import {
+  grantsOfRole,
   identityOf,
   problemsOfGrant,
   problemsOfQuota,
@@ -88,7 +89,7 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
         isOn: acl.isOn,
         roles: Array.from(acl.roles, ([name, { entry }]) => ({
           name,
-          grants: entry.grants.map((grant) => ({
+          grants: grantsOfRole(entry).map((grant) => ({
             ...grant,
             isTopic: grant.groupId === TOPIC_SPACE,
           })),
@@ -132,7 +133,7 @@ function checkPermission(
     };
   }
   const group = spaceOf({ groupId, isTopic });
-  const grant = acl.principal(user).find(right, group, key.replace(/^\//u, ""), false);
+  const grant = acl.principal(user).find(right, group, key, false);
   return grant === null
     ? { isAllowed: false, user, reason: "no role of this user grants the permission" }
     : {
@@ -171,7 +172,7 @@ async function applyChange(
 function plan(
   { acl, security }: AclParts,
   identity: AuthIdentity,
-  { turn, role, user, quota }: AclChangeRequest,
+  { turn, role, user, quota, bytePrefix }: AclChangeRequest,
 ): Write | null {
   if (role?.isRemoved === true) {
     requireAdmin(security, identity);
@@ -182,7 +183,7 @@ function plan(
       // Otherwise `admin` on a prefix would lead to `create`.
       requireAdmin(security, identity, "the permission to grant create");
     }
-    return planRole(acl, role, (right, groupId, prefix) => {
+    return planRole(acl, role, false, (right, groupId, prefix) => {
       const principal = acl.principal(nameOf(identity));
       if (principal.find(right, groupId, prefix, false) === null) {
         const space = groupId === TOPIC_SPACE ? "topic" : "key";
@@ -195,6 +196,9 @@ function plan(
     });
   }
   requireAdmin(security, identity);
+  if (bytePrefix !== undefined) {
+    return planRole(acl, bytePrefix, true);
+  }
   if (user !== undefined) {
     return planUser(acl, user);
   }
@@ -216,35 +220,38 @@ function plan(
 function planRole(
   acl: LocalAcl,
   { name, grant: given }: RoleChange,
-  check: (right: Permission, groupId: number, prefix: string) => void,
+  isBytePrefix: boolean,
+  check?: (right: Permission, groupId: number, prefix: string) => void,
 ): Write | null {
   // Without a grant, the change only creates the role.
   const { right, prefix: written, ...space } = given ?? { ...WHOLE, right: "" };
   const groupId = spaceOf(space);
-  const prefix = written.replace(/^\//u, "");
+  const prefix = isBytePrefix ? written : written.replace(/^\//u, "");
   const isRevoked = right === "";
   const grant = { right: isRevoked ? "read" : right, prefix, groupId };
-  const problems = problemsOfGrant(name, grant);
+  const problems = problemsOfGrant(name, grant, isBytePrefix);
   if (right === "create" && groupId !== TOPIC_SPACE) {
     problems.push("grant.right: create applies only to topics");
   }
   if (problems.length > 0) {
     throw invalid(problems);
   }
-  check("admin", groupId, prefix);
+  check?.("admin", groupId, prefix);
   const known = acl.role(name);
   if (given === undefined) {
     return known === null ? { key: roleKey(name), entry: { grants: [] } } : null;
   }
   const entry = known ?? { grants: [] };
-  const others = entry.grants.filter((each) => each.groupId !== groupId || each.prefix !== prefix);
+  const field = isBytePrefix ? "byteGrants" : "grants";
+  const held: readonly Grant[] = entry[field] ?? [];
+  const others = held.filter((each) => each.groupId !== groupId || each.prefix !== prefix);
   const grants = isRevoked ? others : [...others, grant as Grant];
   const isSame =
-    grants.length === entry.grants.length &&
-    (isRevoked || entry.grants.some((each) => isEqual(each, grant as Grant)));
+    grants.length === held.length &&
+    (isRevoked || held.some((each) => isEqual(each, grant as Grant)));
   return isSame
     ? null
-    : { key: roleKey(name), entry: { ...entry, grants: grants.map(toStoredGrant) } };
+    : { key: roleKey(name), entry: { ...entry, [field]: grants.map(toStoredGrant) } };
 }
 
 const WHOLE = { prefix: "", groupId: 0, isTopic: false } as const;

@@ -70,6 +70,20 @@ export class ClusterAcl {
     return this.#changeRole({ name: role, grant: { right, prefix, ...requestOf(of) } });
   }
 
+  /**
+   * Sets a role's permission on every key of a flat store that starts with an ASCII prefix. A leading slash is part of
+   * the prefix. Null revokes the permission. Only administrators may call this.
+   */
+  setBytePrefix(
+    role: string,
+    right: "read" | "write" | null,
+    prefix: string,
+    groupId: number,
+  ): Promise<number> {
+    const grant = { right: right ?? "", prefix, ...requestOf(groupId) };
+    return this.#change({ bytePrefix: { name: role, grant, isRemoved: false } });
+  }
+
   /** Creates a role without permissions. */
   addRole(name: string): Promise<number> {
     return this.#changeRole({ name, grant: undefined });
@@ -126,7 +140,7 @@ export class ClusterAcl {
 
   async #change(change: Partial<AclChangeRequest>): Promise<number> {
     const none = { turn: undefined, role: undefined, user: undefined, quota: undefined };
-    const request: AclChangeRequest = { ...none, ...change };
+    const request: AclChangeRequest = { ...none, bytePrefix: undefined, ...change };
     return (await this.#call<AclChanged>("change", request, false)).revision;
   }
 

@@ -5,6 +5,7 @@ import {
   decodeRole,
   decodeSwitch,
   decodeUser,
+  grantsOfRole,
   nameIn,
   QUOTAS_KEY,
   ACL_ROOT,
@@ -92,9 +93,7 @@ export class LocalAcl {
     }
     if (principal === undefined) {
       principal = new Principal(
-        roles.flatMap((role) =>
-          (this.#roles.get(role)?.entry.grants ?? []).map((grant) => ({ ...grant, role })),
-        ),
+        roles.flatMap((role) => grantsOfRole(this.role(role)).map((grant) => ({ ...grant, role }))),
       );
       this.#principals.set(identity, principal);
     }

@@ -16,11 +16,13 @@ export class Principal {
   readonly #groups = new Map<number, Map<string, RoleGrant>>();
   /** Kept apart, because neither `create` nor `admin` includes the other. */
   readonly #creating: readonly RoleGrant[];
+  readonly #bytePrefixes: readonly RoleGrant[];
 
   constructor(grants: readonly RoleGrant[]) {
     this.grants = grants;
     this.#creating = grants.filter(({ right }) => right === "create");
-    const others = grants.filter(({ right }) => right !== "create");
+    this.#bytePrefixes = grants.filter(({ isBytePrefix }) => isBytePrefix);
+    const others = grants.filter(({ right, isBytePrefix }) => right !== "create" && !isBytePrefix);
     for (const grant of others.toSorted((a, b) => LEVELS[a.right] - LEVELS[b.right])) {
       const prefixes = this.#groups.get(grant.groupId) ?? new Map<string, RoleGrant>();
       this.#groups.set(grant.groupId, prefixes.set(grant.prefix, grant));
@@ -32,9 +34,17 @@ export class Principal {
    * `isPrefix`, the grant must cover every key that starts with `key`.
    */
   find(right: Permission, groupId: number, key: string, isPrefix: boolean): RoleGrant | null {
-    const grant = right === "create" ? null : this.#findByLevel(right, groupId, key, isPrefix);
+    for (const grant of this.#bytePrefixes) {
+      const isEnough = grant.groupId === groupId && LEVELS[grant.right] >= LEVELS[right];
+      if (isEnough && key.startsWith(grant.prefix)) {
+        return grant;
+      }
+    }
+    // Keys of a flat store may start with a slash. The other prefixes never do.
+    const path = key.startsWith("/") ? key.slice(1) : key;
+    const grant = right === "create" ? null : this.#findByLevel(right, groupId, path, isPrefix);
     return grant === null && groupId === TOPIC_SPACE && right !== "admin"
-      ? this.#findCreating(key, isPrefix)
+      ? this.#findCreating(path, isPrefix)
       : grant;
   }
 

@@ -1,3 +1,5 @@
+import { isAscii } from "node:buffer";
+import type { KvRight } from "@dt/kv";
 import type { EtcdRole, EtcdRoles } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
@@ -15,9 +17,9 @@ interface NamedRole {
   readonly role?: string;
 }
 
+type Scope = Omit<EtcdRole["grants"][number], "right">;
+
 const NOTHING = new Uint8Array();
-/** The character after `/`. */
-const AFTER_SLASH = "0";
 
 export async function userList(store: EtcdStore): Promise<Plain> {
   const users = await store.host.access.roles.users();
@@ -87,9 +89,9 @@ export async function roleDelete(
 
 export async function roleGet(store: EtcdStore, { role = "" }: NamedRole): Promise<Plain> {
   const { grants } = await findRole(store, role);
-  const perm = grants.map(({ right, prefix }) => ({
+  const perm = grants.map(({ right, ...scope }) => ({
     permType: right === "read" ? "READ" : "READWRITE",
-    ...toRange(prefix),
+    ...toRange(scope),
   }));
   return { header: store.header(), perm };
 }
@@ -105,7 +107,7 @@ export async function roleGrant(
     throw unsupported("write-only permissions are not supported; use readwrite");
   }
   const right = permType === "READ" ? "read" : "write";
-  await (await rolesFor(store, origin)).grant(name, right, toPrefix(perm));
+  await setPermission(await rolesFor(store, origin), name, right, toScope(perm));
   return { header: store.header() };
 }
 
@@ -114,13 +116,30 @@ export async function roleRevoke(
   { role = "", ...range }: NamedRole & Permission,
   origin: EtcdOrigin,
 ): Promise<Plain> {
-  const prefix = toPrefix(range);
+  const scope = toScope(range);
   const { grants } = await findRole(store, role);
-  if (!grants.some((grant) => grant.prefix === prefix)) {
+  const alike = grants.filter(({ isBytePrefix = false }) => isBytePrefix === scope.isBytePrefix);
+  if (!alike.some(({ prefix }) => prefix === scope.prefix)) {
     throw failedPrecondition("permission is not granted to the role");
   }
-  await (await rolesFor(store, origin)).revoke(role, prefix);
+  await setPermission(await rolesFor(store, origin), role, null, scope);
   return { header: store.header() };
+}
+
+/** Null revokes the permission. */
+function setPermission(
+  roles: EtcdRoles,
+  role: string,
+  right: KvRight | null,
+  { prefix, isBytePrefix }: Scope,
+): Promise<void> {
+  if (isBytePrefix !== true) {
+    return right === null ? roles.revoke(role, prefix) : roles.grant(role, right, prefix);
+  }
+  if (roles.setBytePrefix === undefined) {
+    throw unsupported("a permission must cover a prefix that ends with a slash");
+  }
+  return roles.setBytePrefix(role, right, prefix);
 }
 
 async function rolesFor(store: EtcdStore, origin: EtcdOrigin): Promise<EtcdRoles> {
@@ -136,26 +155,35 @@ async function findRole(store: EtcdStore, name: string): Promise<EtcdRole> {
   return found;
 }
 
-/** Converts a permission's range to a directory prefix. Permissions cover either a directory or all keys. */
-function toPrefix({ key = NOTHING, range_end: end = NOTHING }: Permission): string {
+/** A permission covers all keys, a directory, or a byte prefix that does not end with a slash. */
+function toScope({ key = NOTHING, range_end: end = NOTHING }: Permission): Scope {
   const from = toText(key);
   const to = toText(end);
   if (to === "\0" && (from === "" || from === "\0")) {
-    return "";
+    return { prefix: "", isBytePrefix: false };
   }
   if (from === "") {
     throw rejected("key is not provided");
   }
-  if (!from.endsWith("/") || to !== `${from.slice(0, -1)}${AFTER_SLASH}`) {
-    throw unsupported("a permission must cover a prefix that ends with a slash");
+  const isBytePrefix = !from.endsWith("/");
+  if (to !== toText(endOfPrefix(key)) || (isBytePrefix && !isAscii(key))) {
+    throw unsupported(
+      "a permission must cover a prefix that ends with a slash, or an ASCII prefix",
+    );
   }
-  return Buffer.from(key).toString().replace(/^\//u, "").slice(0, -1);
+  const prefix = isBytePrefix ? from : Buffer.from(key).toString().replace(/^\//u, "").slice(0, -1);
+  return { prefix, isBytePrefix };
 }
 
-function toRange(prefix: string): Permission {
+function toRange({ prefix, isBytePrefix }: Scope): Permission {
+  const key = Buffer.from(isBytePrefix === true ? prefix : `/${prefix}/`);
   return prefix === ""
     ? { key: toBytes("\0"), range_end: toBytes("\0") }
-    : { key: Buffer.from(`/${prefix}/`), range_end: Buffer.from(`/${prefix}${AFTER_SLASH}`) };
+    : { key, range_end: endOfPrefix(key) };
+}
+
+function endOfPrefix(key: Uint8Array): Uint8Array {
+  return key.map((byte, at) => (at === key.length - 1 ? byte + 1 : byte));
 }
 
 function failedPrecondition(text: string): EtcdError {

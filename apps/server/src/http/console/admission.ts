@@ -39,6 +39,15 @@ export class Admitted {
     );
     return [...new Set(outermost.map(({ prefix }) => prefix))].toSorted();
   }
+
+  /** Returns the outermost byte prefixes of a flat store that the caller may read, sorted. `roots` omits them. */
+  bytePrefixes(groupId: number): string[] {
+    const prefixes = (this.acl.guard.grantsOf(this.caller.identity) ?? [])
+      .filter((grant) => grant.groupId === groupId && grant.isBytePrefix)
+      .map(({ prefix }) => prefix)
+      .filter((prefix) => !this.may("read", prefix.slice(0, -1), groupId, true));
+    return [...new Set(prefixes)].toSorted();
+  }
 }
 
 /** Authenticates the console's requests. */

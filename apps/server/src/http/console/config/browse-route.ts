@@ -84,7 +84,10 @@ async function browse(
     isStale: opened.isStale,
     isFlat,
     stores: stores.all
-      .filter((each) => each === store || user.roots(each.groupId).length > 0)
+      .filter(
+        ({ groupId: id }) =>
+          id === groupId || user.roots(id).length + user.bytePrefixes(id).length > 0,
+      )
       .map((each) => each.name),
     mayWatch: mayList,
     mayWrite: user.may("write", key, groupId),
@@ -110,7 +113,8 @@ async function rootsBelow({ store, tree, user, key }: Browsed): Promise<KvKey[]>
     const kind = root.endsWith("/") ? "directory" : (await tree.get(root))?.kind;
     return kind === undefined && isFlat ? [] : [{ key: root, kind: kind ?? "directory" }];
   });
-  return found.flat();
+  const prefixes = user.bytePrefixes(groupId).filter((prefix) => prefix.startsWith(start));
+  return [...found.flat(), ...prefixes.map((each): KvKey => ({ key: each, kind: "directory" }))];
 }
 
 async function* walk(
