@@ -90,6 +90,7 @@ export const TIERS = {
     "tools/test/ledger/",
   ],
   interop: [
+    "apps/server/test/e2e/applications",
     "packages/kv-etcd/test/go-client",
     "apps/server/test/e2e/chart",
     "apps/server/test/e2e/kubernetes",

@@ -1,5 +1,6 @@
 import { memoryBudget } from "@dt/rpc";
-import { Etcd3 } from "etcd3";
+import { until } from "@dt/test-kit";
+import { Etcd3, type IWatchResponse } from "etcd3";
 import { expect, onTestFinished, test } from "vitest";
 import { startStore } from "./start-store.ts";
 
@@ -40,4 +41,26 @@ test("deletes nothing if it could not return the previous values", async () => {
   const success = [{ request_range: { ...all, keys_only: true } }, { request_delete_range: all }];
   await expect(client.kv.txn({ success })).rejects.toThrow("response is too large");
   expect(await client.getAll().count()).toBe(40);
+});
+
+test("a watch on a quiet key resumes from its progress notification after its start has left the history", async () => {
+  const client = await connect();
+  const stream = await client.watchClient.watch();
+  onTestFinished(() => stream.cancel());
+  const responses: IWatchResponse[] = [];
+  stream.on("data", (response) => responses.push(response)).on("error", () => {});
+  const key = Buffer.from("quiet");
+  const start = Number((await client.put(key).value("old")).header.revision) + 1;
+  stream.write({ create_request: { key, progress_notify: true } });
+  await until(() => responses.length > 0);
+  for (let count = 0; count < 72; count++) {
+    await client.put("a").value(MEGABYTE);
+  }
+  await expect(client.get(key).revision(start).exec()).rejects.toThrow("compacted");
+  await until(() => responses.some(({ header }) => Number(header.revision) === start + 71));
+  await client.put(key).value("new");
+  stream.write({ create_request: { key, start_revision: start + 72 } });
+  await until(() =>
+    responses.some(({ watch_id: id, events }) => id === "1" && events.length === 1),
+  );
 });
