@@ -8,5 +8,6 @@ const node = await serve(Seats, {
   dataDir: `data/${id}`,
   denyKeyValue: true,
   maxBlockMs: 5000,
+  isolateSlowMethods: true,
 });
 process.once("SIGINT", node.close).once("SIGTERM", node.close);

@@ -79,12 +79,7 @@ const Bank =
     : defineService({ ...definition, database: "sqlite" });
 const error = (facts: { err?: unknown; reason?: unknown }, message: string): void =>
   void process.send?.(`${message}: ${String(facts.err ?? facts.reason)}`);
-const info = ({ enabled }: { enabled?: string[] }): void => {
-  if (enabled?.includes("effects in the log") === true) {
-    process.send?.("switched");
-  }
-};
-const node = await serve(Bank, { ...options, logger: { debug() {}, info, warn() {}, error } });
+const node = await serve(Bank, { ...options, logger: { debug() {}, info() {}, warn() {}, error } });
 process.once(
   "SIGTERM",
   () => void node.close().finally(() => process.kill(process.pid, "SIGKILL")),
@@ -94,3 +89,9 @@ if (version !== "failing") {
   await (node as Partial<typeof node>).ready?.({ timeoutMs: 50_000 });
 }
 process.send?.("ready");
+if (version === "switched") {
+  await node.ready({ upgraded: true }).then(
+    () => process.send?.("switched"),
+    () => {},
+  );
+}

@@ -14,6 +14,7 @@ import { afterAll, expect, onTestFinished, test, type TestContext } from "vitest
 import { LAUNCHER, runUpgrade, useBuild } from "../src/suites/upgrade-bench.ts";
 import type { CountersOptions } from "./counters-server.kit.ts";
 import { buildReleased } from "./released-build.kit.ts";
+import { migrateWithBothVersions } from "./released-migrations.kit.ts";
 
 /** Enough for a21dfb20 to store its entries in bundles. */
 const GROUPS = 100;
@@ -173,6 +174,17 @@ test.for(UPGRADES)(
     for (const server of servers) {
       await expect.poll(() => ask(server, "counts"), { timeout: PATIENCE_MS }).toEqual(load.counts);
     }
+  },
+);
+
+test.for([1, 2] as const)(
+  "the replicas of a service stay equal beside 0.5.0 if node %i migrates",
+  async (nodeId, context) => {
+    const dt = await programOf("715ebb5a", context);
+    await migrateWithBothVersions(
+      join(dirname(dt), "../../../packages/service/dist/src/index.js"),
+      nodeId,
+    );
   },
 );
 

@@ -2,7 +2,7 @@ import { OptionChecker } from "@dt/codec/internal";
 import { RpcError, ServiceError, Status } from "@dt/rpc";
 import { RAW } from "@dt/rpc/internal";
 
-/** The same call is blocking another node, or has ended one by exceeding `maxBlockMs`. Correct the method or its data. */
+/** The same call or method is blocking another node, or has ended one by exceeding `maxBlockMs`. Correct the method or its data. */
 export const BLOCKED = "DT_SERVICE_BLOCKED";
 /** A statement violated a constraint. */
 export const CONSTRAINT = "DT_SERVICE_CONSTRAINT";

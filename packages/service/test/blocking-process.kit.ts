@@ -4,7 +4,7 @@ import { makeScramSecret, parseScramSecret, scramAuth, scramCredentials } from "
 import * as z from "zod";
 import { type Database, defineService, serve } from "../src/index.ts";
 
-const [members = "", nodeId, dataDir = "", maxBlockMs] = process.argv.slice(2);
+const [members = "", nodeId, dataDir = "", maxBlockMs, isolates] = process.argv.slice(2);
 
 function count(db: Database, isEndless: boolean): number {
   process.stderr.write(isEndless ? "started an endless query\n" : "");
@@ -32,6 +32,7 @@ const running = await serve(Blocking, {
   nodeId: Number(nodeId),
   dataDir,
   maxBlockMs: maxBlockMs === undefined ? undefined : Number(maxBlockMs),
+  isolateSlowMethods: isolates === undefined ? undefined : true,
   // On a starved machine, a report must still arrive before the election.
   group: { electionTimeoutMinMs: 4000, electionTimeoutMaxMs: 5000 },
   security: {

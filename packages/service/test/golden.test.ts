@@ -1,9 +1,17 @@
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import { gunzipSync } from "node:zlib";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
-import type { Database, ReplicatedService } from "../src/index.ts";
+import {
+  type Database,
+  defineService,
+  importDatabase,
+  type ReplicatedService,
+} from "../src/index.ts";
 import { CHECKED } from "../src/replica/capabilities.ts";
+import { loadSqlite } from "../src/sqlite/connection.ts";
 import { NEEDS_SQLITE } from "./cluster.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 import { seatsInDatabase, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
@@ -81,5 +89,43 @@ test(
     expect([apply(1, last), code(9)]).toEqual(["declined", 685]);
     apply(4, Buffer.concat([Buffer.from("#b 1\n"), segment.subarray(2)]));
     expect([apply(1, last), code(9)]).toEqual([undefined, 5]);
+  },
+);
+
+/** Written by 0.5.0: an import of `source` and two scripts, which level 6 would run differently. The snapshot follows the import. */
+type Migrated = { source: string; scripts: string[]; queries: string[] } & Record<
+  "database" | "state",
+  { entries: [number, string][]; snapshot: string; checksum: number; rows: unknown }
+>;
+
+test.each(["database", "state"] as const)(
+  "the migrations of 0.5.0 replay as they ran with %s",
+  NEEDS_SQLITE,
+  async (kind) => {
+    const stored = readFileSync(
+      new URL("../../test/golden/migrations-0.5.0.json.gz", import.meta.url),
+    );
+    const golden = JSON.parse(String(gunzipSync(stored))) as Migrated;
+    const { entries, snapshot, checksum, rows } = golden[kind];
+    const file = join(scratchDirectory(), "old.db");
+    using source = new (loadSqlite().DatabaseSync)(file);
+    source.exec(golden.source);
+    const service = defineService({
+      name: "test",
+      ...({ [kind]: "sqlite" } as { database: "sqlite" }),
+      migrations: [importDatabase(file), ...golden.scripts],
+      methods: () => ({}),
+    });
+    for (const start of [0, 2]) {
+      const { replica, machine, apply } = await openReplica(service, undefined, 5);
+      if (start > 0) {
+        await machine.restoreSnapshot(Readable.from([Buffer.from(snapshot, "base64")]), start);
+      }
+      entries.slice(start).forEach(([bizType, text]) => apply(bizType, Buffer.from(text)));
+      const found = replica.backend.read((db) =>
+        golden.queries.map((sql) => (db as Database).all(sql)),
+      );
+      expect([found, replica.progress.checksum]).toEqual([rows, checksum]);
+    }
   },
 );

@@ -113,6 +113,9 @@ describe("migrations", NEEDS_SQLITE, () => {
       writeFileSync(file, bytes);
       expect(await errorOf(file)).toContain(`${file}); the file is truncated`);
     }
+    writeFileSync(file, readFileSync(fileWith("CREATE TABLE t AS SELECT 'pear'")).subarray(0, -2));
+    const { errors } = await openSqlite("effects", [importDatabase(file)], undefined, 6);
+    expect(String(errors[0]?.["err"])).toContain("the file is truncated");
     const directory = scratchDirectory();
     expect(await errorOf(directory)).toContain(`(importing ${directory})`);
   });

@@ -1,7 +1,8 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { type Database, defineService } from "../src/index.ts";
-import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { loadSqlite } from "../src/sqlite/connection.ts";
+import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
 import { type Format, openSqlite } from "./replica.kit.ts";
 
 const SHOP = `
@@ -123,15 +124,17 @@ describe.each(["checked inputs", "effects"] as const)(
       ).toEqual({ day: "2030-01-02", time: "03:04:05" });
     });
 
-    test.each([
-      "CREATE INDEX days ON customers (date(joined))",
-      "CREATE INDEX days ON customers (id) WHERE date(joined) > '2000'",
-      "ALTER TABLE customers ADD day TEXT AS (date(joined))",
-    ])("at level 5, %s rejects only a row that it would read as 'now'", async (sql) => {
+    test.each(
+      [
+        "CREATE INDEX days ON customers (date(joined))",
+        "CREATE INDEX days ON customers (id) WHERE date(joined) > '2000'",
+        "ALTER TABLE customers ADD day TEXT AS (date(joined))",
+      ].flatMap((sql) => [5, 6].map((level) => [level, sql] as const)),
+    )("at level %i, %s rejects only a row that it would read as 'now'", async (level, sql) => {
       const visits = `CREATE TABLE visits (day DEFAULT (date('now'))); INSERT INTO visits DEFAULT VALUES;
         CREATE TABLE unused (day); CREATE INDEX recent ON unused (day) WHERE day > date('now');
         CREATE TRIGGER visited AFTER INSERT ON customers BEGIN INSERT INTO visits VALUES (date()); END`;
-      const { write, errors } = await openSqlite(format, [SHOP, sql, visits], undefined, 5);
+      const { write, errors } = await openSqlite(format, [SHOP, sql, visits], undefined, level);
       const run = (text: string) => write((db) => db.run(text).changes);
       expect(run("INSERT INTO visits DEFAULT VALUES")).toBe(1);
       expect(run("INSERT INTO customers (email, joined) VALUES ('now', date('now'))")).toBe(1);
@@ -143,6 +146,22 @@ describe.each(["checked inputs", "effects"] as const)(
       expect(caught).toBeUndefined();
       expect(run("DELETE FROM customers WHERE joined LIKE 'now'")).toBe(0);
       expect(run("DELETE FROM visits WHERE day = '2030-01-02'")).toBe(3);
+    });
+
+    test.each([
+      "UPDATE customers SET email = '' WHERE joined < date('now')",
+      "INSERT INTO customers (joined) VALUES (datetime('now'))",
+    ])("%s copies no row to check a date index", async (sql) => {
+      const { write } = await openSqlite(
+        format,
+        [SHOP, "CREATE INDEX days ON customers (date(joined))"],
+        undefined,
+        6,
+      );
+      const run = vi.spyOn(loadSqlite().StatementSync.prototype, "run");
+      onTestFinished(() => run.mockRestore());
+      expect(write((db) => db.run(sql).changes)).toBe(1);
+      expect(run.mock.calls.filter((values) => values.length === 3)).toEqual([]);
     });
 
     test("a row can have a 64-bit key", async () => {
@@ -245,6 +264,30 @@ describe("a release", NEEDS_SQLITE, () => {
     });
     const client = await (await Cluster.start(Shop, 1)).connect(Shop);
     expect(await client.run("SELECT count(*) FROM invoices")).toEqual([[3]]);
+  });
+
+  test("is upgraded only after the last node has switched to database", async () => {
+    const cluster = await Cluster.start(shop("state"), 2);
+    await (await cluster.connect(shop("state"))).run("SELECT 1");
+    await cluster.deploy(shop("database"), [1]);
+    const node = cluster.nodes.get(1);
+    await expect
+      .poll(() => node?.ready({ timeoutMs: 0, upgraded: true }).catch(String))
+      .toContain("has not enabled effects in the log");
+    await cluster.deploy(shop("database"), [2]);
+    await node?.ready({ ...TIMEOUT, upgraded: true });
+  });
+
+  test("is not ready before a switch that needs no other node", async () => {
+    const cluster = await Cluster.start(shop("state"), 1);
+    await (await cluster.connect(shop("state"))).run("SELECT 1");
+    await cluster.deploy(shop("database"));
+    expect(
+      await cluster.nodes
+        .get(1)
+        ?.ready({ timeoutMs: 0, upgraded: true })
+        .then(() => "", String),
+    ).not.toContain("has not enabled");
   });
 
   test.each([1, 3])("applies nothing on %i nodes if its last migration fails", async (count) => {

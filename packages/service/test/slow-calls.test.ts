@@ -20,13 +20,13 @@ import { Cluster, errorLog, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
 const PROGRAM = new URL("blocking-process.kit.js", import.meta.url);
 type Blocking = Service<{ add: Method<boolean, number>; count: Method<boolean, number, "read"> }>;
 
-async function startProcesses(...maxBlockMs: string[]) {
+async function startProcesses(...options: string[]) {
   const directory = scratchDirectory();
   const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
   const nodes: ChildProcess[] = [];
   let log = "";
   const start = async (at: number): Promise<void> => {
-    const argv = [members, String(at + 1), join(directory, String(at)), ...maxBlockMs];
+    const argv = [members, String(at + 1), join(directory, String(at)), ...options];
     const node = fork(PROGRAM, argv, { silent: true, execArgv: [] });
     nodes[at] = node;
     node.stderr?.on("data", (text: Buffer) => (log += String(text)));
@@ -93,6 +93,16 @@ describe("on three processes", NEEDS_SQLITE, () => {
     expect(log()).toMatch(/exceeded maxBlockMs.*"method":"add"/u);
   });
 
+  test("with isolateSlowMethods, other inputs wait until the ended node is back", async () => {
+    const { client, restart } = await startProcesses("1500", "isolates");
+    expect(await client.count(false)).toBe(0);
+    await expect(client.count(true)).rejects.toMatchObject({ code: "DT_SERVICE_BLOCKED" });
+    await expect(client.count(false, { timeoutMs: 1000 })).rejects.toThrow("DT_RAFT_");
+    expect(await client.add(false)).toBe(1);
+    await restart();
+    expect(await client.count(false)).toBe(1);
+  });
+
   test("other calls survive a frozen and a crashed leader, and only members report calls", async () => {
     const { client, leader, members } = await startProcesses("1500");
     const counts = client.count.watch(false);
@@ -153,6 +163,26 @@ test("a replica read waits for the same read on another node, unless that is kno
   expect(waits).toEqual([true, false, false, true, true]);
   calls.note({ key: 1, state: "returned", ms: 1000 });
   expect(calls.has(1, false)).toBe(true);
+});
+
+test("by default, a method waits for an ended node for 30 seconds", async () => {
+  let nowMs = 0;
+  const timers: (() => void)[] = [];
+  const calls = new SlowCalls({
+    group: { options: { electionTimeoutMinMs: 1500, heartbeatMs: 300 } },
+    nowMs: () => nowMs,
+    after: (_: number, work: () => void) => timers.push(work),
+    askMembers: () => Promise.resolve(new Map([[2, null]])),
+  } as never);
+  calls.note({ key: 1, ms: 5000, state: "killed", method: "search", nodeId: 2 });
+  for (nowMs of [29_000, 30_000]) {
+    timers.splice(0).forEach((work) => work());
+    await new Promise(setImmediate);
+    expect([calls.holds("search", true), calls.holds("add", false)]).toEqual([
+      nowMs < 30_000,
+      false,
+    ]);
+  }
 });
 
 test("a call does not wait for a whole round of live reads", async () => {

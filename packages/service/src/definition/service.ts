@@ -164,9 +164,8 @@ export interface ReplicatedOptions<State, M extends Methods> {
    * The changes of the state's format, oldest first: functions, or SQL scripts for SQLite. The leader tries all new ones, and logs
    * them only if all succeed. Add new ones at the end, and never change one that has succeeded.
    *
-   * A migration that contains or executes `PRAGMA foreign_keys = OFF` runs without `ON DELETE` actions, and its foreign keys are checked at
-   * the end. With `database`, so does one that contains `DROP TABLE`, or drops a table to which rows of another table refer,
-   * unless the next statements drop that table too.
+   * A migration that executes `PRAGMA foreign_keys = OFF` runs without foreign key actions, and its foreign keys are checked at
+   * the end. With `database`, so does a table rebuild. The section "Migrations" of the service reference has the rules.
    * `BEGIN` and `COMMIT` are ignored. A function may run several times.
    *
    * With state in memory, a migration changes its argument, as in `(state) => void (state.tags = new Map())`. The leader tries

@@ -17,6 +17,8 @@ export type Storage = Partial<
 
 /** The feature level of the rules for SQL that 0.4.0 lacks. docs/internals/service.md lists them. */
 export const SQL_LEVEL = 5;
+/** The feature level of the rules that 0.5.0 lacks, such as exact imports. */
+export const EXACT_LEVEL = 6;
 
 /** What determines the time and the random values of a write in SQL. */
 export interface WriteStart {

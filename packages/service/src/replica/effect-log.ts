@@ -4,7 +4,8 @@ import { decodeValue } from "../definition/values.ts";
 import { Recording, type Step, SUCCEEDS } from "../sqlite/recording.ts";
 import { readSegments, SegmentFile } from "../sqlite/segments.ts";
 import { type SqliteBackend, START_STEP } from "../sqlite/sqlite-backend.ts";
-import { SQL_LEVEL, type WriteStart } from "./backend.ts";
+import { EXACT_LEVEL, SQL_LEVEL, type WriteStart } from "./backend.ts";
+import { Fit } from "./capabilities.ts";
 import { DECLINED, encodeJson, type Entry, EntryKind, type Upgrade } from "./entries.ts";
 import type { MethodRunner, Outcome } from "./method-runner.ts";
 import type { Progress } from "./progress.ts";
@@ -105,7 +106,7 @@ export class EffectLog {
       const { texts, steps } = outcome.failure === null ? recording : { texts: [], steps: [] };
       const effects: unknown[] = [after, seed, timestampMs, outcome.result, texts, steps];
       if (level >= SQL_LEVEL) {
-        effects.push(upgrade ?? null, SQL_LEVEL, segments?.partCount ?? 0);
+        effects.push(upgrade ?? null, Math.min(level, EXACT_LEVEL), segments?.partCount ?? 0);
       } else if (upgrade !== undefined) {
         effects.push(upgrade);
       }
@@ -195,6 +196,9 @@ export class EffectLog {
     progress.index = index;
     if (upgrade !== null) {
       progress.enable(upgrade.enables);
+      if (progress.fit !== Fit.newer) {
+        this.#backend.trials.functions.clear();
+      }
     }
     return Buffer.from(result);
   }

@@ -6,11 +6,15 @@ import { checker, MethodError, UNAVAILABLE } from "../errors.ts";
 import { SHARDS } from "./service-kind.ts";
 
 const POLL_MS = 50;
+/** How long a probe waits for the versions of the other members. */
+const ASK_MS = 500;
 
 /** The options of `ServedReplica.ready`. */
 export interface ReadyOptions {
   /** How long to wait in milliseconds. 0 only checks, as a probe should. Default: until the node closes. */
   readonly timeoutMs?: number | undefined;
+  /** Also waits until everything in this version is enabled on this node's replicas, even if that needs the deploy of other nodes. Default false. */
+  readonly upgraded?: boolean | undefined;
 }
 
 /** Implements `ServedReplica.ready`. */
@@ -20,13 +24,15 @@ export async function whenReady(
   closing: AbortSignal,
   options: ReadyOptions | undefined,
 ): Promise<void> {
-  const { timeoutMs = Infinity } = checker.resolve<ReadyOptions>(
+  const { timeoutMs = Infinity, upgraded = false } = checker.resolve<ReadyOptions>(
     options,
-    { timeoutMs: undefined },
-    { timeoutMs: is.integer(0) },
+    { timeoutMs: undefined, upgraded: undefined },
+    { timeoutMs: is.integer(0), upgraded: is.boolean },
   );
   for (const endMs = performance.now() + timeoutMs; ; await sleep(POLL_MS)) {
-    const obstacle = closing.aborted ? "it is closing" : obstacleOf(service, node);
+    const obstacle = closing.aborted
+      ? "it is closing"
+      : (obstacleOf(service, node) ?? (await awaitedUpgrade(service, node, upgraded, endMs)));
     if (obstacle === null) {
       return;
     }
@@ -35,6 +41,22 @@ export async function whenReady(
       throw new MethodError(UNAVAILABLE, `the node is not ready: ${messageOf(obstacle)}`, cause);
     }
   }
+}
+
+async function awaitedUpgrade(
+  { groupId, shards }: ReplicatedService,
+  { raft }: RunningNode,
+  isRequired: boolean,
+  endMs: number,
+): Promise<string | null> {
+  const asked = Array.from({ length: shards }, async (_, shard) => {
+    const group = raft.group(groupId + shard);
+    const capability = group && (await SHARDS.get(group)?.awaitedUpgrade(isRequired));
+    return capability ? `shard ${shard} has not enabled ${capability}` : null;
+  });
+  // A silent member must not fail a probe.
+  const limit = endMs - performance.now() < ASK_MS ? [sleep(ASK_MS, [], { ref: false })] : [];
+  return (await Promise.race([Promise.all(asked), ...limit])).find((each) => each !== null) ?? null;
 }
 
 function obstacleOf(

@@ -59,6 +59,7 @@ const OWN = [
   "meter",
   "gateways",
   "maxBlockMs",
+  "isolateSlowMethods",
   "denyKeyValue",
 ];
 
@@ -101,8 +102,8 @@ export interface ServedReplica extends RunningReplica {
    * also tries this version's pending migrations on each replica, and the node is not ready while one fails. In a rolling deploy, wait for
    * it before you stop the next node. Rejects with DT_SERVICE_UNAVAILABLE, which names the reason, at the timeout or when the node closes.
    *
-   * A follower does not wait until the migrations are applied, because they may need the next node of the deploy. That includes the
-   * first import. To wait until the service responds, call one of its methods.
+   * If every member already runs this version with `database`, it also waits until the migrations, or the switch from `state`, are applied here.
+   * That holds for the last node of a deploy. The earlier ones cannot wait, because the upgrade needs the next node.
    */
   ready(options?: ReadyOptions): Promise<void>;
 }
@@ -121,6 +122,7 @@ export async function serveReplica(
     gateways = options.security?.serverOptions.auth ? [] : ["anonymous:"],
     denyKeyValue = false,
     maxBlockMs,
+    isolateSlowMethods,
     ...rest
   } = options;
   const members = membersOf(options.members);
@@ -163,7 +165,7 @@ export async function serveReplica(
       security: options.security && trustingMembers(options.security),
       kinds: {
         ...options.kinds,
-        [name]: serviceKind(service, logger, { gateways, maxBlockMs }) as never,
+        [name]: serviceKind(service, logger, { gateways, maxBlockMs, isolateSlowMethods }) as never,
       },
       setup: denyKeyValue ? denyKeyValueCommands : undefined,
     },

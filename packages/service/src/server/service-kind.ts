@@ -33,7 +33,10 @@ export function serviceKind(
   options: GatewayOptions & WatchdogOptions = {},
 ): GroupKind<Buffer> {
   const gateways = new Gateways(options.gateways ?? []);
-  checker.check(options, { maxBlockMs: is.optional(is.integer(1000)) });
+  checker.check(options, {
+    maxBlockMs: is.optional(is.integer(1000)),
+    isolateSlowMethods: is.optional(is.boolean),
+  });
   let { maxBlockMs = Infinity } = options;
   if (maxBlockMs < Infinity && process.pid === 1) {
     maxBlockMs = Infinity;
@@ -61,9 +64,17 @@ export function serviceKind(
     return {
       stateMachine: replica.stateMachine,
       commands(table, group) {
-        replica.runner.watchdog = new Watchdog(service.name, group, node, maxBlockMs, logger);
+        replica.runner.watchdog = new Watchdog(
+          service.name,
+          group,
+          node,
+          maxBlockMs,
+          logger,
+          options.isolateSlowMethods,
+        );
         const context = new ShardContext(replica, group, logger, () => randomUUID());
         const served = new Shard(shard, context, isSqlite ? node.hasSpace : () => true);
+        served.slowCalls.isolatesMethods = options.isolateSlowMethods === true;
         const live = new LiveReads(context, served);
         const timers = new Timers(context, served);
         running = { context, parts: [served, live, timers] };

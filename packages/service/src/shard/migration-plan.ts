@@ -21,9 +21,13 @@ export class MigrationPlan {
     this.#backend = backend instanceof SqliteBackend ? backend : null;
   }
 
-  /** Rises when a trial fails because a migration must run without foreign keys. The caller then splits again. */
+  /** Rises when a trial fails and must start again. The caller then splits again. */
   get revision(): number {
-    return this.#backend?.withoutForeignKeys.size ?? 0;
+    return this.#backend?.trials.revision ?? 0;
+  }
+
+  startAttempt(): void {
+    this.#backend?.trials.startAttempt();
   }
 
   /** Migrations share an entry, unless one runs with foreign keys and the next without. */
@@ -103,14 +107,14 @@ export class MigrationPlan {
     return outcome;
   }
 
-  /** A function's text counts even if that SQL never runs, because earlier versions have promised that. */
+  /** The text selects only the first trial, so that a migration that relies on the rule of earlier versions keeps its result. */
   #usesForeignKeys(migration: Migration): boolean {
     const { isChecked, hasEffects } = this.#context.replica.progress;
     if (this.#backend === null || !(isChecked || hasEffects)) {
       return true;
     }
     return (
-      !this.#backend.withoutForeignKeys.has(migration) && usesForeignKeys(migration, hasEffects)
+      this.#backend.trials.foreignKeys.get(migration) ?? usesForeignKeys(migration, hasEffects)
     );
   }
 }

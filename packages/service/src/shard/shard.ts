@@ -81,6 +81,11 @@ export class Shard {
     return this.#upgrader.migrationProblem();
   }
 
+  /** See `Upgrader.awaitedUpgrade`. */
+  awaitedUpgrade(isRequired: boolean): Promise<string | undefined> {
+    return this.#upgrader.awaitedUpgrade(isRequired);
+  }
+
   report(): Omit<ReplicaReport, "timerProblems"> {
     const { replica, group } = this.#context;
     const { service, progress } = replica;
@@ -192,7 +197,10 @@ export class Shard {
     const input = readInput(version.method.schema, body, start, end);
     const key = keyOf(route.command, body, start, end, call);
     const isForAnyReplica = mode === ReadMode.stale || mode === ReadMode.replica;
-    if (!isPromise(input) && !this.slowCalls.has(key, isForAnyReplica)) {
+    const { slowCalls } = this;
+    const mayWait =
+      slowCalls.has(key, isForAnyReplica) || slowCalls.holds(version.name, isForAnyReplica);
+    if (!isPromise(input) && !mayWait) {
       this.#checkShard(input, mode, body, start, end);
       this.#run(route, version, mode, input, end - start, key, call);
       return undefined;
@@ -200,9 +208,7 @@ export class Shard {
     const copy = Buffer.from(body.subarray(start, end));
     return Promise.resolve(input).then(async (validated) => {
       this.#checkShard(validated, mode, copy, 0, copy.length);
-      const error = this.slowCalls.has(key, isForAnyReplica)
-        ? await this.slowCalls.admit(key, version.name, mode === WRITE, call)
-        : null;
+      const error = await slowCalls.admit(key, version.name, mode === WRITE, isForAnyReplica, call);
       if (error === null) {
         this.#run(route, version, mode, validated, copy.length, key, call);
       } else {

@@ -6,6 +6,8 @@ import { REPORT_MS, type SlowCall } from "../watchdog/protocol.ts";
 import type { Call, ShardContext } from "./shard-context.ts";
 
 const REMEMBERED_MS = 60_000;
+/** Without `isolateSlowMethods`, a method waits this long for the restart of the node that it has ended. */
+const HELD_MS = 30_000;
 /** If the reports of a running call end, its node has failed. The call then waits for this time, plus as long as it had run. */
 const SILENCE_MS = 2000;
 /** A client retries immediately, so the response to a call that must wait is delayed. */
@@ -39,8 +41,12 @@ export function keyOf(
 
 /** Remembers the calls that have blocked a member of the shard, so that their retries do not block the other members too. */
 export class SlowCalls {
+  /** The option `isolateSlowMethods`. */
+  isolatesMethods = false;
   readonly #context: ShardContext;
   readonly #calls = new Map<number, KnownCall>();
+  /** The last report of each node that is unavailable because of a method. */
+  readonly #blocked = new Map<number, SlowCall>();
 
   constructor(context: ShardContext) {
     this.#context = context;
@@ -52,7 +58,34 @@ export class SlowCalls {
     return known !== undefined && !(isForAnyReplica && known.isBrief);
   }
 
+  /** Whether all calls of this method must wait for another node. */
+  holds(name: string, isForAnyReplica: boolean): boolean {
+    if (this.#blocked.size === 0) {
+      return false;
+    }
+    const slowMs =
+      isForAnyReplica && !this.isolatesMethods
+        ? Infinity
+        : this.#context.group.options.electionTimeoutMinMs / 2;
+    for (const { method, state, ms } of this.#blocked.values()) {
+      if (method === name && (state === "killed" || ms >= slowMs)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   note(call: SlowCall): void {
+    if (call.nodeId !== undefined && call.state === "returned") {
+      this.#blocked.delete(call.nodeId);
+    } else if (call.nodeId !== undefined) {
+      this.#blocked.set(call.nodeId, call);
+      this.#awaitNode(
+        call.nodeId,
+        call,
+        this.#context.nowMs() + (this.isolatesMethods ? Infinity : HELD_MS),
+      );
+    }
     const { key, ms, state } = call;
     const keptMs = Math.min(state === "running" ? SILENCE_MS + ms : Infinity, REMEMBERED_MS);
     const before = this.#calls.get(key);
@@ -84,14 +117,27 @@ export class SlowCalls {
         );
   }
 
-  /** For a key that `has` knows: resolves with the call's error, or with null when it may run. */
+  /** Resolves with the call's error, or with null when it may run. */
   async admit(
     key: number,
     name: string,
     isWrite: boolean,
+    isForAnyReplica: boolean,
     call: Call,
   ): Promise<ServiceError | null> {
     const { group } = this.#context;
+    const isKnown = this.has(key, isForAnyReplica);
+    if (
+      this.holds(name, isForAnyReplica) &&
+      (!isKnown || this.#calls.get(key)?.state === "returned")
+    ) {
+      return this.#retryLater(
+        `${name} has blocked another node, and waits until that node is back`,
+      );
+    }
+    if (!isKnown) {
+      return null;
+    }
     const { ms, state, cancel } = this.#calls.get(key) as KnownCall;
     const liveError = call.live && this.liveError(name, ms);
     if (liveError) {
@@ -103,12 +149,7 @@ export class SlowCalls {
       return new ServiceError(isWrite ? Status.flowControl : Status.invalid, BLOCKED, message);
     }
     if (state === "running") {
-      await new Promise<void>(
-        (resolve) => void group.clock.setTimer(group.clock.nowMs() + RETRY_MS, resolve),
-      );
-      return new ServiceError(
-        Status.notReady,
-        BLOCKED,
+      return this.#retryLater(
         `${name} has been blocking another node with this input for ${ms} ms`,
       );
     }
@@ -121,5 +162,25 @@ export class SlowCalls {
       }
     }
     return null;
+  }
+
+  async #retryLater(message: string): Promise<ServiceError> {
+    const { clock } = this.#context.group;
+    await new Promise<void>((resolve) => void clock.setTimer(clock.nowMs() + RETRY_MS, resolve));
+    return new ServiceError(Status.notReady, BLOCKED, message);
+  }
+
+  /** Forgets a report when its node responds or is no longer a member, or at `endMs`. */
+  #awaitNode(nodeId: number, call: SlowCall, endMs: number): void {
+    const context = this.#context;
+    const isLast = (): boolean => this.#blocked.get(nodeId) === call;
+    const check = async (): Promise<void> => {
+      if ((await context.askMembers()).get(nodeId) === null && context.nowMs() < endMs) {
+        this.#awaitNode(nodeId, call, endMs);
+      } else if (isLast()) {
+        this.#blocked.delete(nodeId);
+      }
+    };
+    context.after(2 * REPORT_MS, () => void (isLast() && check()));
   }
 }

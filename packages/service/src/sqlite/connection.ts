@@ -3,7 +3,7 @@ import type * as Sqlite from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { CONSTRAINT, MAX_MESSAGE_LENGTH, optionsError, Rejection } from "../errors.ts";
 import type { Query, SqliteDatabase, SqlValue } from "./database.ts";
-import { FAILS, type Recording, restore, type Step, SUCCEEDS } from "./recording.ts";
+import { FAILS, PRIVILEGED, type Recording, restore, type Step, SUCCEEDS } from "./recording.ts";
 import {
   type Access,
   checkText,
@@ -11,6 +11,7 @@ import {
   isSkipped,
   keywordsOf,
   kindOf,
+  splitScript,
   type StatementKind,
 } from "./sql-rules.ts";
 
@@ -33,7 +34,10 @@ export function loadSqlite(): typeof Sqlite {
   return sqlite;
 }
 
-type How = "get" | "all" | "values" | "run";
+/** The connection of each `database`. */
+export const CONNECTIONS: WeakMap<object, Connection> = new WeakMap();
+
+export type How = "get" | "all" | "values" | "run";
 type Bound = Exclude<SqlValue, boolean | undefined>;
 
 interface Prepared {
@@ -51,10 +55,10 @@ export class Connection {
   /** For dt's own statements, which are not limited. */
   readonly db: Sqlite.DatabaseSync;
   readonly database: SqliteDatabase = Object.freeze({
-    get: (...query: Query) => this.#execute(query, "get") as never,
-    all: (...query: Query) => this.#execute(query, "all") as never,
-    values: (...query: Query) => this.#execute(query, "values") as never,
-    run: (...query: Query) => this.#execute(query, "run") as never,
+    get: (...query: Query) => this.#call(query, "get") as never,
+    all: (...query: Query) => this.#call(query, "all") as never,
+    values: (...query: Query) => this.#call(query, "values") as never,
+    run: (...query: Query) => this.#call(query, "run") as never,
   });
   /** What the running method may do. Null between methods. */
   access: Access | null = null;
@@ -62,10 +66,23 @@ export class Connection {
   isOldEntry = false;
   /** The entry has the rules of `SQL_LEVEL`. */
   hasSqlLevel = false;
+  /** The entry has the rules of `EXACT_LEVEL`. */
+  hasExactLevel = false;
   /** A query may flush a full-text index, as one of `fts5vocab` does. */
   mayFlush = false;
   /** Receives each text of a migration before it runs, and may throw. */
   onText: ((sql: string) => void) | null = null;
+  /** Receives each column that a statement of a migration assigns. */
+  onUpdate: ((table: string | null, column: string | null) => void) | null = null;
+  /** Wraps each call of a migration function. `repeat` stands for an import, whose rows need not stay in memory. */
+  intercept:
+    | ((
+        query: Query,
+        how: How,
+        execute: () => unknown,
+        repeat?: (db: SqliteDatabase) => void,
+      ) => unknown)
+    | null = null;
   /** The first fault of the machine since this was reset. The method's later statements fail with it too. */
   fault: Error | null = null;
   /** An error that a replay would not repeat. It fails the write or the migration, even if that catches it. */
@@ -87,8 +104,12 @@ export class Connection {
   constructor(path: string, isReadOnly: boolean) {
     const { DatabaseSync, constants } = loadSqlite();
     this.db = new DatabaseSync(path, { readOnly: isReadOnly });
+    CONNECTIONS.set(this.database, this);
     this.db.setAuthorizer((action, first, second, database) => {
       const { access } = this;
+      if (action === constants.SQLITE_UPDATE) {
+        this.onUpdate?.(first, second);
+      }
       if (access !== null && isSkipped(constants, access, action, first)) {
         return constants.SQLITE_IGNORE;
       }
@@ -101,8 +122,35 @@ export class Connection {
 
   /** Runs the statements of a migration. */
   script(sql: string): void {
-    this.#checkText(sql, false);
-    this.#record(sql, null, "run", [], []);
+    for (const text of this.recording !== null || this.hasExactLevel ? splitScript(sql) : [sql]) {
+      this.#checkText(text, false);
+      this.#record(text, null, "run", [], []);
+    }
+  }
+
+  /** Runs and logs dt's own script in a migration. It needs `EXACT_LEVEL`. */
+  runPrivileged(sql: string): void {
+    const { db } = this;
+    this.unlimited(() => {
+      // The default depends on Node's version. A defensive connection ignores this pragma.
+      db.exec("PRAGMA writable_schema = ON");
+      const isDefensive = db.prepare("PRAGMA writable_schema").get()?.["writable_schema"] === 0;
+      const defend = (isOn: boolean): unknown =>
+        isDefensive &&
+        (db as unknown as { enableDefensive(isOn: boolean): void }).enableDefensive(isOn);
+      try {
+        defend(false);
+        db.exec(`PRAGMA writable_schema = ON; ${sql}`);
+      } catch (error) {
+        this.unreplayable = this.#sort(error) as Error;
+        throw this.unreplayable;
+      } finally {
+        db.exec("PRAGMA writable_schema = OFF");
+        defend(true);
+      }
+    });
+    this.forgetStatements();
+    this.recording?.add(sql, this.random.draws, PRIVILEGED, []);
   }
 
   /** Runs a logged statement. Calls `onDifference` unless it does what it did on the leader. Throws a fault of the machine. */
@@ -112,6 +160,10 @@ export class Connection {
     let changes = FAILS;
     let cause: unknown;
     try {
+      if (expected === PRIVILEGED) {
+        this.runPrivileged(text);
+        return;
+      }
       const isScript = expected === SUCCEEDS && values.length === 0;
       const bound = values.map((value) => toExactBound(restore(value)));
       this.#step(text, isScript ? null : this.#replayedStatement(text), "run", bound);
@@ -145,6 +197,12 @@ export class Connection {
   forgetStatements(): void {
     this.#statements.clear();
     this.#replayed.clear();
+  }
+
+  #call(query: Query, how: How): unknown {
+    return this.intercept === null
+      ? this.#execute(query, how)
+      : this.intercept(query, how, this.#execute.bind(this, query, how));
   }
 
   #execute([sql, ...values]: Query, how: How): unknown {
@@ -357,7 +415,7 @@ function describe(changes: number): string {
   if (changes === FAILS) {
     return "failed";
   }
-  return changes === SUCCEEDS ? "succeeded" : `changed ${changes} rows`;
+  return changes < 0 ? "succeeded" : `changed ${changes} rows`;
 }
 
 /** Node 24.11 reads an empty blob as an array without memory, and binds such an array as NULL. */

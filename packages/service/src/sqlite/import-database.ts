@@ -3,11 +3,11 @@ import { accessSync, constants, existsSync, statSync } from "node:fs";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import type { Logger } from "@dt/raft";
 import { Rejection } from "../errors.ts";
-import { loadSqlite } from "./connection.ts";
+import { type Connection, CONNECTIONS, loadSqlite } from "./connection.ts";
 import type { Database } from "./database.ts";
 import { timeZoneProblem } from "./schema-warnings.ts";
 import { wordsOf } from "./sql-rules.ts";
-import { quote } from "./tables.ts";
+import { foldName, quote } from "./tables.ts";
 
 /** The rows of one INSERT have about this many values. Text and blobs count as one more value per `VALUE_BYTES`. */
 const BATCH_VALUES = 1000;
@@ -20,8 +20,14 @@ const DAMAGED: ReadonlySet<unknown> = new Set([11, 26, 522]);
 const PATHS = new WeakMap<object, string>();
 /** The logger of each state that a migration has received. */
 export const MIGRATION_LOGGERS: WeakMap<object, Logger> = new WeakMap();
-/** Tables come first. Triggers must not run for the copied rows. A virtual table creates its shadow tables itself. */
+/** Tables come first, including those that store a virtual table. Triggers must not run for the copied rows. */
 const OBJECTS = `
+  SELECT name, type, sql, rootpage, (SELECT wr FROM pragma_table_list(object.name)) AS wr FROM sqlite_schema AS object
+  WHERE sql NOT NULL AND name NOT GLOB 'sqlite_*' AND name NOT GLOB '_dt_*' ORDER BY type <> 'table', type = 'table' AND NOT rootpage, rowid`;
+/** The change of the schema makes a rollback and other connections reload it too. */
+const RELOAD = "PRAGMA writable_schema = RESET; CREATE TABLE _dt_reload (a); DROP TABLE _dt_reload";
+/** Below `EXACT_LEVEL`, a virtual table creates its shadow tables itself, and indexes its rows again. */
+const OLD_OBJECTS = `
   SELECT object.name, object.type, sql, wr FROM sqlite_schema AS object LEFT JOIN pragma_table_list AS list USING (name)
   WHERE sql NOT NULL AND list.type IS NOT 'shadow' AND name NOT GLOB 'sqlite_*' AND name NOT GLOB '_dt_*'
   ORDER BY object.type <> 'table', list.type = 'virtual', object.rowid`;
@@ -31,9 +37,9 @@ const OBJECTS = `
  * one. Every node needs the file until the migration has run, and never opens it afterwards. `simulateService` and a new cluster need it again.
  * The file may have any size. Each shard gets all rows.
  *
- * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, and full-text tables with their settings. It fails, and the node
- * logs why, if the file breaks a foreign key or the rules for SQL in the service reference, or has a contentless
- * full-text table or text that is not UTF-8.
+ * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, statistics, and the stored form of full-text and R-tree indexes.
+ * It fails, and the node logs why, if the file breaks a constraint or the rules for SQL in the service reference, or has text that is not UTF-8.
+ * Below feature level 6, it rebuilds full-text indexes, omits statistics, and rejects contentless tables and triggers on views.
  *
  * A write fails when it reaches the modifier `localtime` or `utc`. The leader logs a warning for each table or trigger that has one.
  * With `rejectTimeZones`, the import fails instead.
@@ -49,6 +55,12 @@ export function importDatabase(
   options: { readonly rejectTimeZones?: boolean | undefined } = {},
 ): (db: Database) => void {
   const migration = (db: Database): void => {
+    const connection = CONNECTIONS.get(db);
+    const exact = connection?.hasExactLevel === true ? connection : null;
+    if (connection?.intercept) {
+      connection.intercept([""], "get", () => migration(db), migration);
+      return;
+    }
     // This text lets the rows arrive in any order. Their foreign keys are checked at the end.
     db.run("PRAGMA foreign_keys = OFF");
     // SQLite's own error names neither the file nor the cause.
@@ -58,28 +70,34 @@ export function importDatabase(
     try {
       source = new (loadSqlite().DatabaseSync)(path, { readOnly: true, readBigInts: true });
       source.exec("BEGIN");
-      const objects = source.prepare(OBJECTS).all();
+      const objects = source.prepare(exact === null ? OLD_OBJECTS : OBJECTS).all();
+      if (exact !== null) {
+        checkLastPage(source, path);
+      }
       if (objects.length === 0) {
         MIGRATION_LOGGERS.get(db)?.warn({ path }, `${path} has no tables, so nothing is imported`);
       }
-      for (const { name, type, sql, wr } of objects) {
+      for (const { name, type, sql, wr, rootpage } of objects) {
         object = `${String(type)} ${String(name)}`;
-        checkDefinition(String(name), String(sql), options.rejectTimeZones ?? false);
-        db.run(String(sql));
-        const module = /^CREATE VIRTUAL\b.*?\bUSING\s+(\w+)/isu
-          .exec(wordsOf(String(sql)))?.[1]
-          ?.toLowerCase();
-        if (module === "fts5") {
-          copySettings(source, db, String(name));
+        const problem = options.rejectTimeZones ? timeZoneProblem(String(name), String(sql)) : null;
+        if (problem !== null) {
+          throw new Error(`${problem}; remove the modifier from the file`);
         }
-        if (type === "table" && !WITHOUT_ROWS.test(module ?? "")) {
-          const language =
-            module === "fts4" ? /\blanguageid\s*=\W*(\w+)/iu.exec(String(sql)) : null;
-          copyRows(source, db, String(name), wr === 0n, language?.[1]);
+        if (exact !== null && type === "table" && rootpage === 0n) {
+          declareVirtual(exact, String(name), String(sql));
+        } else if (moduleOf(String(sql)) === undefined) {
+          db.run(String(sql));
+          if (type === "table") {
+            copyRows(source, db, String(name), wr === 0n);
+          }
+        } else {
+          rebuildVirtual(source, db, String(name), String(sql), wr === 0n);
         }
       }
       object = null;
-      if (db.get("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'") !== undefined) {
+      if (exact !== null) {
+        copyInternalTables(source, db);
+      } else if (db.get(findTable("sqlite_sequence")) !== undefined) {
         db.run("DELETE FROM sqlite_sequence");
         copyRows(source, db, "sqlite_sequence", false);
       }
@@ -99,13 +117,83 @@ export function importedBytes(migration: string | object): number {
   return path !== undefined && existsSync(path) ? statSync(path).size : 0;
 }
 
-function checkDefinition(name: string, sql: string, rejectTimeZones: boolean): void {
-  if (/^CREATE VIRTUAL\b.*\bcontent\s*=\s*(?:''|"")/isu.test(sql)) {
-    throw new Error(`${name} is a contentless full-text table, which cannot be copied`);
+/** SQLite reads the missing end of a page as zeros. */
+function checkLastPage(source: DatabaseSync, path: string): void {
+  const sql =
+    "SELECT 1 FROM pragma_page_size, pragma_page_count WHERE :size % page_size AND :size < page_size * page_count";
+  if (source.prepare(sql).get({ size: statSync(path).size }) !== undefined) {
+    throw new Error("the file is truncated, so copy it again");
   }
-  const problem = rejectTimeZones ? timeZoneProblem(name, sql) : null;
-  if (problem !== null) {
-    throw new Error(`${problem}; remove the modifier from the file`);
+}
+
+function findTable(name: string): string {
+  return `SELECT 1 FROM sqlite_schema WHERE name = '${name}'`;
+}
+
+function moduleOf(sql: string): string | undefined {
+  return /^CREATE VIRTUAL\b.*?\bUSING\s+(\w+)/isu.exec(wordsOf(sql))?.[1]?.toLowerCase();
+}
+
+/** Adds a virtual table whose shadow tables have been copied, as SQLite's `.dump` does. */
+function declareVirtual(connection: Connection, name: string, sql: string): void {
+  const { database } = connection;
+  // This applies the rules for SQL, and rejects a name that is in use.
+  database.all(`EXPLAIN ${sql}`);
+  const [table, text] = [name, sql].map((each) => `'${each.replaceAll("'", "''")}'`);
+  connection.runPrivileged(
+    `INSERT INTO sqlite_schema VALUES ('table', ${table}, ${table}, 0, ${text}); ${RELOAD}`,
+  );
+  // These fail if the module or the tokenizer is missing.
+  database.all(
+    moduleOf(sql) === "fts5"
+      ? `SELECT 1 FROM ${quote(name)} ('a') LIMIT 1`
+      : `PRAGMA table_info(${table})`,
+  );
+}
+
+function rebuildVirtual(
+  source: DatabaseSync,
+  db: Database,
+  name: string,
+  sql: string,
+  hasRowid: boolean,
+): void {
+  if (/\bcontent\s*=\s*(?:''|"")/iu.test(sql)) {
+    throw new Error(
+      `${name} is a contentless full-text table, which cannot be copied below feature level 6`,
+    );
+  }
+  db.run(sql);
+  const module = moduleOf(sql);
+  if (module === "fts5") {
+    copySettings(source, db, name);
+  }
+  if (!WITHOUT_ROWS.test(module ?? "")) {
+    MIGRATION_LOGGERS.get(db)?.warn(
+      { table: name },
+      `below feature level 6, the import rebuilds ${name}, which can change search results`,
+    );
+    const language = module === "fts4" ? /\blanguageid\s*=\W*(\w+)/iu.exec(sql) : null;
+    copyRows(source, db, name, hasRowid, language?.[1]);
+  }
+}
+
+/** Copies the counters and the statistics. Those of earlier migrations stay. */
+function copyInternalTables(source: DatabaseSync, db: Database): void {
+  const counters = findTable("sqlite_sequence");
+  if (source.prepare(counters).get() !== undefined && db.get(counters) !== undefined) {
+    for (const { name } of source
+      .prepare("SELECT name FROM sqlite_schema WHERE type = 'table'")
+      .all()) {
+      db.run("DELETE FROM sqlite_sequence WHERE name = ?", name);
+    }
+    copyRows(source, db, "sqlite_sequence", false);
+  }
+  if (source.prepare(findTable("sqlite_stat1")).get() !== undefined) {
+    // This only creates the table.
+    db.run("ANALYZE sqlite_schema");
+    copyRows(source, db, "sqlite_stat1", false);
+    CONNECTIONS.get(db)?.runPrivileged(RELOAD);
   }
 }
 
@@ -144,16 +232,23 @@ function copyRows(
   const stored = source
     .prepare("SELECT name FROM pragma_table_xinfo(?) WHERE hidden = 0 OR name = ?")
     .all(table, hiddenColumn);
+  const isExact = CONNECTIONS.get(db)?.hasExactLevel === true;
+  const names = stored.map(({ name }) => String(name));
+  const rowid = ["_rowid_", "rowid", "oid"].find(
+    (alias) => !isExact || names.every((name) => foldName(name) !== alias),
+  );
   const columns = [
-    ...(hasRowid ? ["_rowid_"] : []),
-    ...stored.map(({ name }) => quote(String(name))),
+    ...(hasRowid && rowid !== undefined ? [rowid] : []),
+    ...names.map((name) => quote(name)),
   ];
   const select = source.prepare(`SELECT ${columns.join()} FROM ${quote(table)}`);
   select.setReturnArrays(true);
   const batch: SQLOutputValue[][] = [];
   const insert = (): void => {
     const rows = batch.splice(0);
-    const tuples = rows.map((row) => `(${row.map((value) => placeholderOf(value)).join()})`);
+    const tuples = rows.map(
+      (row) => `(${row.map((value) => placeholderOf(value, isExact)).join()})`,
+    );
     db.run(
       `INSERT INTO ${quote(table)} (${columns.join()}) VALUES ${tuples.join()}`,
       ...rows.flat(),
@@ -211,6 +306,9 @@ function checkNul(source: DatabaseSync, table: string, column: string): void {
 }
 
 /** Integers are read as bigints, so a number is a real. A whole one would be bound as an integer. */
-function placeholderOf(value: SQLOutputValue): string {
+function placeholderOf(value: SQLOutputValue, isExact: boolean): string {
+  if (isExact && Object.is(value, -0)) {
+    return "?*-1.0";
+  }
   return Number.isInteger(value) ? "?+0.0" : "?";
 }

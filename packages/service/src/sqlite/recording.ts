@@ -2,7 +2,7 @@
 import { Rejection, TOO_LARGE } from "../errors.ts";
 import type { SqlValue } from "./database.ts";
 
-const MAX_BYTES = 64 << 20;
+export const MAX_BYTES: number = 64 << 20;
 const SEGMENT_BYTES = 256 << 10;
 /** About what the numbers and the punctuation of a step or a value take. */
 const ITEM_BYTES = 8;
@@ -11,6 +11,8 @@ const ITEM_BYTES = 8;
 export const FAILS = -1;
 /** In place of a row count: a script or a change of the schema, which only has to succeed. */
 export const SUCCEEDS = -2;
+/** In place of a row count, from `EXACT_LEVEL`: a script of dt, which may set pragmas and write `sqlite_schema`. */
+export const PRIVILEGED = -3;
 
 /** JSON has no large integer, infinite real or blob. */
 type Stored = string | number | boolean | null | readonly [type: "i" | "r" | "b", text: string];

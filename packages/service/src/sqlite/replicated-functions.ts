@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { DatabaseSync, SQLInputValue, SQLOutputValue, StatementSync } from "node:sqlite";
-import type { WriteStart } from "../replica/backend.ts";
+import { EXACT_LEVEL, type WriteStart } from "../replica/backend.ts";
 import { loadSqlite } from "./connection.ts";
 import { keywordsOf } from "./sql-rules.ts";
 import { TimeGuard } from "./time-guard.ts";
@@ -38,10 +38,15 @@ export class ReplicatedFunctions {
   readonly #timed = new Set<string>();
   readonly #guard: TimeGuard;
   #isGuarded = false;
+  #checksAllRows = true;
+  /** A function of `#indexed` is in `#timed`. */
+  #mayIndexTime = false;
 
   constructor(db: DatabaseSync) {
     this.#db = db;
-    this.#guard = new TimeGuard(db, () => this.#timed.size > 0);
+    this.#guard = new TimeGuard(db, (hasChanged) =>
+      this.#checksAllRows ? this.#timed.size > 0 : hasChanged && this.#mayIndexTime,
+    );
     db.function("random", () => this.#bytes(8).readBigInt64BE());
     db.function("randomblob", (length) =>
       this.#bytes(Math.max(1, Math.trunc(Number(length)) || 1)),
@@ -61,9 +66,15 @@ export class ReplicatedFunctions {
   }
 
   /** Starts the next entry. */
-  reset({ seed, timestampMs }: WriteStart, hasSqlLevel: boolean, isMigration: boolean): void {
+  reset(
+    { seed, timestampMs, level = 0 }: WriteStart,
+    hasSqlLevel: boolean,
+    isMigration: boolean,
+  ): void {
     this.#isGuarded = hasSqlLevel;
     this.#guard.setTriggers(hasSqlLevel && !isMigration);
+    this.#checksAllRows = level < EXACT_LEVEL;
+    this.#mayIndexTime = false;
     this.#seed = seed;
     this.#timestampMs = timestampMs;
     this.draws = 0;
@@ -131,6 +142,7 @@ export class ReplicatedFunctions {
         throw timeInIndex(name);
       }
       this.#timed.add(name);
+      this.#mayIndexTime ||= this.#indexed.has(name);
     }
     const sql = `SELECT ${name}(${args.map(() => "?").join()}) AS value`;
     let statement = statements.get(sql);

@@ -60,6 +60,14 @@ function withoutComments(sql: string): string {
   return sql.replaceAll(NOT_KEYWORDS, (text) => (/^[-/]/u.test(text) ? " " : text));
 }
 
+/** Divides a script so that each `DROP` and `PRAGMA` statement is a text of its own. The body of a trigger has neither. */
+export function splitScript(sql: string): string[] {
+  const masked = sql.replaceAll(NOT_KEYWORDS, (text) => " ".repeat(text.length));
+  const found = [...masked.matchAll(/(?<=^|;)\s*(?:DROP|PRAGMA)\b[^;]*;?/giu)];
+  const cuts = [0, ...found.flatMap(({ index, 0: text }) => [index, index + text.length])];
+  return cuts.map((cut, at) => sql.slice(cut, cuts[at + 1])).filter((text) => text !== "");
+}
+
 /** The table's name if the text is one `DROP TABLE` statement, or null. */
 export function droppedTable(sql: string): string | null {
   const [, bare, bracketed, mark = "", quoted] = DROP_TABLE.exec(withoutComments(sql)) ?? [];

@@ -4,9 +4,10 @@ import { dirname, join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { StateStore, StoreRecord, StoreRecords } from "@dt/raft";
 import { ServiceError, Status } from "@dt/rpc";
-import { CONSTRAINT, Rejection, UNAVAILABLE } from "../errors.ts";
+import { UNAVAILABLE } from "../errors.ts";
 import {
   type Backend,
+  EXACT_LEVEL,
   type Migration,
   SQL_LEVEL,
   type Storage,
@@ -18,11 +19,11 @@ import { Connection } from "./connection.ts";
 import type { Database } from "./database.ts";
 import { EffectParts } from "./effect-parts.ts";
 import { ForeignKeys, PROBE_TABLES } from "./foreign-keys.ts";
+import { Migrator, Trials } from "./migrator.ts";
 import type { Recording, Segment } from "./recording.ts";
 import { ReplicatedFunctions } from "./replicated-functions.ts";
 import { schemaWarnings } from "./schema-warnings.ts";
 import { removeCopies, restoreDatabase, streamDatabase } from "./snapshots.ts";
-import { droppedTable, explainTemporary, usesForeignKeys, wordsOf } from "./sql-rules.ts";
 import { addRowidGuards, checksumTables, dropRowidGuards, quote } from "./tables.ts";
 
 export const DATABASE_FILE = "state.db";
@@ -66,8 +67,7 @@ export class SqliteBackend implements Backend {
   readonly remedy: string;
   readonly parts: EffectParts;
   readonly path: string;
-  /** The migrations whose trial has shown that they must run without foreign key actions. */
-  readonly withoutForeignKeys: Set<Migration>;
+  readonly trials: Trials;
   readonly #isCopy: boolean;
   readonly #foreignKeys: ForeignKeys;
   readonly #writer: Connection;
@@ -79,15 +79,13 @@ export class SqliteBackend implements Backend {
   /** The open transaction may have changed the schema. */
   #hasMigrated = false;
   #hasForeignKeys = true;
-  /** The running migrations have dropped a table, which turns off foreign key actions. */
-  #hasDropped = false;
   #isTrial = false;
   #hasTempFiles = false;
   #hasSetTempDirectory = false;
 
   constructor(directory: string, original?: SqliteBackend) {
     this.#isCopy = original !== undefined;
-    this.withoutForeignKeys = original?.withoutForeignKeys ?? new Set();
+    this.trials = original?.trials ?? new Trials();
     this.path = join(directory, DATABASE_FILE);
     removeCopies(this.path);
     this.removeCopy();
@@ -241,25 +239,22 @@ export class SqliteBackend implements Backend {
   migrate(migrations: Iterable<Migration>): void {
     const writer = this.#writer;
     const { isOldEntry } = writer;
-    this.#hasDropped = false;
+    const trials = this.#isTrial && !isOldEntry ? this.trials : null;
+    const migrator = new Migrator(writer, this.#foreignKeys, this.#hasForeignKeys, trials);
     // A schema that already has such an index could not be read without the permission.
     const restricts = isOldEntry && !this.#functions.isIndexed;
     try {
       if (restricts) {
         this.#functions.allowInIndexes(false);
       }
-      for (const migration of migrations) {
-        this.#runMigration(migration);
-      }
+      migrator.run(migrations);
     } finally {
       if (restricts) {
         this.#functions.allowInIndexes(true);
       }
     }
     this.#functions.checkMigration();
-    if (!this.#hasForeignKeys) {
-      this.#foreignKeys.checkAllRows(this.#hasDropped);
-    }
+    migrator.checkRows();
     if (writer.recording !== null) {
       this.#foreignKeys.readSchema();
       this.checkWrite();
@@ -347,56 +342,11 @@ export class SqliteBackend implements Backend {
     }
   }
 
-  /** A trial with foreign keys fails if a statement needs them off, and adds its migration to `withoutForeignKeys`. */
-  #runMigration(migration: Migration): void {
-    const writer = this.#writer;
-    const protectsChildren = writer.recording !== null;
-    const isWatched = this.#isTrial && this.#hasForeignKeys && !writer.isOldEntry;
-    let mustRestart = false;
-    // The tables whose rows a `DROP TABLE` may have changed. That is harmless only if the next statements drop them too.
-    const changed = new Set<string>();
-    let lastText = "";
-    writer.onText = (sql) => {
-      lastText = sql;
-      this.#hasDropped ||= protectsChildren && /\bDROP\s+TABLE\b/iu.test(sql);
-      const table = isWatched && protectsChildren ? droppedTable(sql) : null;
-      if (table === null) {
-        mustRestart ||=
-          (changed.size > 0 && !/^\s*DROP\b[^;]*(?:;\s*)?$/iu.test(wordsOf(sql))) ||
-          (isWatched && !usesForeignKeys(wordsOf(sql), protectsChildren));
-      } else {
-        writer
-          .unlimited(() => this.#foreignKeys.dependentsOf(table))
-          .forEach((each) => changed.add(foldName(each)));
-        changed.delete(foldName(table));
-      }
-      if (mustRestart) {
-        throw new Error("the migration starts again without foreign keys");
-      }
-    };
-    try {
-      if (typeof migration === "string") {
-        writer.script(migration);
-      } else {
-        migration(this.state as never);
-      }
-    } catch (error) {
-      if (!mustRestart && changed.size === 0) {
-        throw explainTemporary(error, lastText);
-      }
-    } finally {
-      writer.onText = null;
-    }
-    if (mustRestart || changed.size > 0) {
-      this.withoutForeignKeys.add(migration);
-      throw new Rejection(CONSTRAINT, "the migration must run without foreign keys");
-    }
-  }
-
   #start(start: WriteStart, isMigration: boolean, hasSavepoint: boolean): void {
     const writer = this.#writer;
     writer.isOldEntry = typeof start.seed === "number";
     writer.hasSqlLevel = hasSqlLevel(start);
+    writer.hasExactLevel = writer.hasSqlLevel && (start.level ?? 0) >= EXACT_LEVEL;
     // A migration of 0.3.0 may share its transaction.
     if (isMigration && !writer.isOldEntry) {
       this.#restartWith(() => this.#setTempFiles(true));
@@ -474,11 +424,6 @@ export class SqliteBackend implements Backend {
       this.#hasForeignKeys = isOn;
     }
   }
-}
-
-/** SQLite ignores only the case of ASCII letters. */
-function foldName(name: string): string {
-  return name.replaceAll(/[A-Z]/gu, (letter) => letter.toLowerCase());
 }
 
 function hasSqlLevel({ seed, level = 0 }: WriteStart): boolean {

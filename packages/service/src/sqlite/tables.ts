@@ -76,6 +76,11 @@ export function dropRowidGuards(db: DatabaseSync): void {
   }
 }
 
+/** SQLite ignores only the case of ASCII letters. */
+export function foldName(name: string): string {
+  return name.replaceAll(/[A-Z]/gu, (letter) => letter.toLowerCase());
+}
+
 export function quote(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

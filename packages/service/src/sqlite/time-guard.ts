@@ -1,6 +1,6 @@
 import type { DatabaseSync, SQLOutputValue, StatementSync } from "node:sqlite";
 import { loadSqlite, withMemory } from "./connection.ts";
-import { quote } from "./tables.ts";
+import { foldName, quote } from "./tables.ts";
 
 const DEFINITIONS = `SELECT sql FROM sqlite_schema
   WHERE tbl_name = ? AND type IN ('table', 'index') AND sql NOT NULL ORDER BY type DESC`;
@@ -15,12 +15,19 @@ export class TimeGuard {
   readonly #row: SQLOutputValue[] = [];
   #plain: DatabaseSync | null = null;
   /** `values` are calls that pass a row named `new` one column at a time, because a function has fewer arguments than a table. */
-  #tables: { name: string; values: string[]; insert: StatementSync; clear: StatementSync }[] = [];
+  #tables: {
+    name: string;
+    values: string[];
+    changed: string;
+    insert: StatementSync;
+    clear: StatementSync;
+  }[] = [];
 
-  constructor(db: DatabaseSync, hasReadClock: () => boolean) {
+  /** `hasChanged` is false for an update that affects no index and no generated column. */
+  constructor(db: DatabaseSync, needsCheck: (hasChanged: boolean) => boolean) {
     this.#db = db;
     this.#findTrigger = db.prepare("SELECT 1 FROM temp.sqlite_schema WHERE name GLOB '_dt_time_*'");
-    db.function("_dt_timed", () => Number(hasReadClock()));
+    db.function("_dt_timed", (changed) => Number(needsCheck(changed === 1)));
     db.function("_dt_value", { useBigIntArguments: true }, (at, value) => {
       this.#row.length = Number(at);
       return this.#row.push(withMemory(value));
@@ -45,6 +52,7 @@ export class TimeGuard {
       return {
         name: quote(name),
         values: columns.map((each, at) => `_dt_value(${at}, new.${quote(String(each["name"]))})`),
+        changed: changeCondition(plain, name),
         insert: plain.prepare(
           `INSERT INTO ${quote(name)} VALUES (${columns.map(() => "?").join()})`,
         ),
@@ -58,10 +66,10 @@ export class TimeGuard {
     if (this.#tables.length === 0 || areNeeded === (this.#findTrigger.get() !== undefined)) {
       return;
     }
-    for (const [at, { name, values }] of this.#tables.entries()) {
+    for (const [at, { name, values, changed }] of this.#tables.entries()) {
       for (const event of ["INSERT", "UPDATE"]) {
         const trigger = `TRIGGER temp._dt_time_${event}_${at}`;
-        const body = `WHEN _dt_timed() BEGIN SELECT ${values.join()}; SELECT _dt_check(${at}); END`;
+        const body = `WHEN _dt_timed(${event === "UPDATE" ? changed : 1}) BEGIN SELECT ${values.join()}; SELECT _dt_check(${at}); END`;
         this.#db.exec(
           areNeeded
             ? `CREATE ${trigger} AFTER ${event} ON main.${name} ${body}`
@@ -90,4 +98,20 @@ export class TimeGuard {
     table?.clear.run();
     return null;
   }
+}
+
+/** SQL that is 1 if an update may have changed the input of an index or a generated column. */
+function changeCondition(db: DatabaseSync, table: string): string {
+  const [, ...indexes] = db.prepare(DEFINITIONS).all(table);
+  const text = foldName(indexes.map(({ sql }) => String(sql)).join());
+  const columns = db.prepare("SELECT name, hidden FROM pragma_table_xinfo(?)").all(table);
+  const used = columns
+    .map(({ name }) => foldName(String(name)))
+    .filter((name) => /\W/u.test(name) || text.includes(name));
+  const [before, after] = ["old", "new"].map((row) =>
+    used.map((name) => `${row}.${quote(name)} COLLATE BINARY`).join(),
+  );
+  const isUnknown =
+    used.length === 0 || /rowid|\boid\b/u.test(text) || columns.some(({ hidden }) => hidden !== 0n);
+  return isUnknown ? "1" : `(${before}) IS NOT (${after})`;
 }

@@ -40,12 +40,13 @@ async function follow(
   key: number,
 ): Promise<void> {
   let [ms, reportMs, logMs] = [TICK_MS, REPORT_MS, LOG_MS];
+  const suspect = Atomics.load(shared, Slot.isSuspect) === 1 && { method, nodeId: replica.nodeId };
   let peers: PeerReports | undefined;
   const log = (message: string, more?: object): void =>
     print(message, { service: replica.service, groupId: replica.groupId, method, ms, ...more });
   const report = async (state: SlowCall["state"]): Promise<string[]> => {
     try {
-      return await (peers ??= new PeerReports(replica)).send({ key, ms, state });
+      return await (peers ??= new PeerReports(replica)).send({ key, ms, state, ...suspect });
     } catch (error) {
       return [String(error)];
     }

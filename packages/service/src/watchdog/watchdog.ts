@@ -4,10 +4,12 @@ import type { GroupNode } from "@dt/cluster";
 import type { Logger, RaftGroup } from "@dt/raft";
 import type { ClientTls } from "@dt/rpc";
 import { CREDENTIAL_SOURCES } from "@dt/rpc/internal";
-import { Slot, type WatchedReplica } from "./protocol.ts";
+import { REPORT_MS, Slot, type WatchedReplica } from "./protocol.ts";
 
 /** The thread's copy of the members and the certificates is at most this old when a method starts. */
 const REFRESH_MS = 1000;
+/** For this many refreshes after a quick run, a slow run is attributed to its input. */
+const QUICK_TICKS = 600;
 
 /** Limits how long one call may block a node. */
 export interface WatchdogOptions {
@@ -19,6 +21,12 @@ export interface WatchdogOptions {
    * Process 1 cannot kill itself, so a container needs an init process, as with `docker run --init`.
    */
   readonly maxBlockMs?: number | undefined;
+  /**
+   * While a method blocks a node, or has ended one that has not returned, all its calls wait on the other nodes. One method then cannot
+   * take the majority, but its quick calls wait too. By default, that applies only with `maxBlockMs`, until 30 seconds after the node has ended, and to a method
+   * without a quick run in the last ten minutes. With false, only the same call waits.
+   */
+  readonly isolateSlowMethods?: boolean | undefined;
 }
 
 const shared = new Int32Array(new SharedArrayBuffer(4 * Object.keys(Slot).length));
@@ -33,8 +41,12 @@ export class Watchdog {
   readonly #id = ++lastId;
   readonly #methods: string[] = [];
   readonly #describe: () => WatchedReplica;
-  readonly #timer = setInterval(() => (this.#isCurrent = false), REFRESH_MS).unref();
-  #isCurrent = false;
+  readonly #timer = setInterval(() => this.#tick++, REFRESH_MS).unref();
+  /** The tick of each method's last quick run. */
+  readonly #quickTicks: number[] = [];
+  readonly #isolates: boolean | undefined;
+  #tick = 0;
+  #describedTick = 0;
 
   constructor(
     service: string,
@@ -42,13 +54,16 @@ export class Watchdog {
     node: GroupNode,
     maxBlockMs: number,
     logger: Logger,
+    isolateSlowMethods?: boolean,
   ) {
+    this.#isolates = isolateSlowMethods ?? (maxBlockMs < Infinity ? undefined : false);
     void startWatchdog(logger);
     this.#describe = () => {
       const { tls, auth } = node.peerSecurity?.().clientOptions ?? {};
       return {
         service,
         groupId: group.groupId,
+        nodeId: group.nodeId,
         methods: this.#methods,
         maxBlockMs,
         peers: group.configuration.members
@@ -63,9 +78,10 @@ export class Watchdog {
   /** Starts a run, which replaces the current one. */
   enter(method: string, key: number): void {
     let at = this.#methods.indexOf(method);
-    if (at < 0 || !this.#isCurrent) {
+    if (at < 0 || this.#describedTick !== this.#tick) {
       at = at < 0 ? this.#methods.push(method) - 1 : at;
-      this.#isCurrent = true;
+      this.#describedTick = this.#tick;
+      this.#quickTicks[at] ??= -QUICK_TICKS;
       thread?.postMessage([this.#id, this.#describe()], []);
     }
     // The thread reads the others only after `run` has been unchanged for a tick, so these need no atomic stores.
@@ -73,16 +89,23 @@ export class Watchdog {
     shared[Slot.replica] = this.#id;
     shared[Slot.method] = at;
     shared[Slot.key] = key;
+    shared[Slot.isSuspect] = Number(
+      this.#isolates ?? this.#tick - (this.#quickTicks[at] as number) >= QUICK_TICKS,
+    );
   }
 
   /** Ends the run. Returns its milliseconds without pauses of the process, or 0 if it was short or has already ended. */
   leave(): number {
     const run = shared[Slot.run];
     shared[Slot.run] = 0;
-    if (run === 0 || shared[Slot.seenRun] !== run) {
+    if (run === 0) {
       return 0;
     }
-    return Atomics.exchange(shared, Slot.seenMs, 0);
+    const ms = shared[Slot.seenRun] === run ? Atomics.exchange(shared, Slot.seenMs, 0) : 0;
+    if (ms < REPORT_MS) {
+      this.#quickTicks[shared[Slot.method] as number] = this.#tick;
+    }
+    return ms;
   }
 
   close(): void {

@@ -1,0 +1,67 @@
+import { globSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { pathToFileURL } from "node:url";
+import { RaftAdmin, RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import * as current from "@dt/service";
+import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, onTestFinished } from "vitest";
+import * as z from "zod";
+
+const WAIT = { timeoutMs: 120_000 };
+const SOURCE = `CREATE TABLE p (id INTEGER PRIMARY KEY, body, day); CREATE INDEX days ON p (date(day));
+  CREATE TABLE c (parent REFERENCES p ON UPDATE CASCADE); CREATE TABLE junk (a); CREATE VIRTUAL TABLE s USING fts5 (body, content = p);
+  INSERT INTO p (body) VALUES ('a pear'), ('a plum'); INSERT INTO c VALUES (1); ANALYZE`;
+const SCRIPTS = [
+  "UPDATE p SET id = -id; UPDATE p SET id = 3 + id; DROP TABLE junk",
+  "PRAGMA defer_foreign_keys = ON; UPDATE p SET body = hex(randomblob(4)); DROP INDEX IF EXISTS none; INSERT INTO c VALUES (changes())",
+];
+const QUERIES = ["* FROM p", "* FROM c", "rowid FROM s ('a')", "sql FROM sqlite_schema"];
+
+/** Runs a service on one released and one current node. Only `migrator` has the imported file. Each node then leads a write. */
+export async function migrateWithBothVersions(library: string, migrator: 1 | 2): Promise<void> {
+  const released = (await import(pathToFileURL(library).href)) as typeof current;
+  const directory = scratchDirectory();
+  const file = join(directory, "source.db");
+  using source = new DatabaseSync(file);
+  source.exec(SOURCE);
+  const members = (await freePorts(2)).map((port) => `127.0.0.1:${port}`).join();
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  const shop = ({ defineService, importDatabase }: typeof current, path: string) =>
+    defineService({
+      name: "shop",
+      database: "sqlite",
+      migrations: [importDatabase(path), ...SCRIPTS],
+      methods: ({ write }) => ({ run: write(z.string(), (db, sql) => db.run(sql).changes) }),
+    });
+  for (const [at, version] of [released, current].entries()) {
+    const nodeId = at + 1;
+    const service = shop(version, nodeId === migrator ? file : `${file}.missing`);
+    const node = await version.serve(service, {
+      members,
+      nodeId,
+      logger,
+      dataDir: join(directory, String(nodeId)),
+    });
+    onTestFinished(() => node.close());
+  }
+  await using client = await current.connect(shop(current, file), members, WAIT);
+  await using raft = new RaftClient({ endpoints: members, ...WAIT });
+  for (const leader of [migrator, 3 - migrator]) {
+    const write = async (): Promise<number> => {
+      await new RaftAdmin(raft, 2).transferLeadership(leader);
+      return client.run("UPDATE p SET day = datetime('now'), body = body || random()");
+    };
+    await expect.poll(write, { timeout: WAIT.timeoutMs }).toBe(2);
+  }
+  const rowsOf = (nodeId: number): string => {
+    using db = new DatabaseSync(globSync(join(directory, String(nodeId), "**/state.db"))[0] ?? "", {
+      readOnly: true,
+      timeout: WAIT.timeoutMs,
+    });
+    return JSON.stringify(QUERIES.map((sql) => db.prepare(`SELECT ${sql}`).all()));
+  };
+  await until("equal replicas", () => rowsOf(1) === rowsOf(2));
+}
