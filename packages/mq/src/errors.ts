@@ -103,7 +103,7 @@ export type MqFault =
    */
   | { readonly code: "DT_MQ_QUEUE_UNKNOWN"; readonly topic: string; readonly queue: string }
   /**
-   * The awaited job has failed for good, or its result is too large.
+   * An awaited or discarded job has failed for good, or the awaited result is too large.
    * Remedy: Read `fault.reason`.
    */
   | { readonly code: "DT_MQ_JOB_FAILED"; readonly reason: string }

@@ -38,6 +38,11 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
     .option("--dead-letters <topic>", "topic for messages that fail all attempts")
     .option("--tries <n>", "maximum number of attempts", positiveInteger, 5)
     .option(
+      "--stalls <n>",
+      "redeliveries after a worker's death, which then use no attempt",
+      positiveInteger,
+    )
+    .option(
       "--postpone <time>",
       "if the command exits with 75, repeat the job after this long without using an attempt",
       parsePause,

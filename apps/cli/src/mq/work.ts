@@ -26,6 +26,7 @@ export interface WorkOptions extends ConnectOptions {
   readonly queue: string;
   readonly concurrency: number;
   readonly tries: number;
+  readonly stalls?: number;
   readonly retry: number;
   readonly jobTimeout?: number;
   readonly postpone?: number;
@@ -51,6 +52,7 @@ export async function work(
     const worker = mq.worker(queue, topic, {
       retryMs: retry,
       timeoutMs: options.jobTimeout,
+      maxStalls: options.stalls,
       tags: tag,
       ...(deadLetters === undefined ? {} : { deadLetterTopic: deadLetters, maxTries: tries }),
       onError: (error) => {

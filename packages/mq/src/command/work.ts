@@ -29,6 +29,17 @@ export const MAX_PAUSE_MS = 366 * 24 * 3_600_000;
 /** The `tries` of a delivered job include its history term, multiplied by this. */
 export const LEASES_PER_HISTORY: number = 2 ** 21;
 
+export const MAX_LOST_RANGES = 8;
+
+/** Identifies one transmission of a take. */
+export interface TakeId {
+  readonly workerId: number;
+  /** Starts at 1. */
+  readonly sequence: number;
+  /** Ascending ranges of earlier takes from which the worker has received no job, and never will. */
+  readonly lost: readonly (readonly [first: number, last: number])[];
+}
+
 /** A worker's request for jobs. */
 export interface TakeRequest {
   readonly queue: string;
@@ -40,6 +51,10 @@ export interface TakeRequest {
   readonly tags: readonly string[];
   /** The worker's dead-letter topic, or "". It asks for a response with `postponed`. Earlier versions reject the field. */
   readonly deadLetterTopic?: string | undefined;
+  /** Requires `deadLetterTopic`, and asks for a response with `expiries`. Version 0.5.0 rejects the field. */
+  readonly id?: TakeId;
+  /** The worker limits expired leases itself, so they use no attempt. Requires `id`. */
+  readonly countsStalls?: boolean;
 }
 
 /** A job that was delivered to a worker. */
@@ -49,6 +64,8 @@ export interface GivenJob {
   readonly tries: number;
   /** The number of earlier deliveries that were postponed. */
   readonly postponed?: number;
+  /** The number of earlier deliveries whose lease has expired. */
+  readonly expiries?: number;
 }
 
 /** The outcome of a job: `pauseMs` until it can be redelivered, or null if it is complete. */
@@ -128,9 +145,9 @@ export interface JobReply extends JobStatus {
   readonly batch: Buffer;
 }
 
-/** `queue · count · lease · tags`, and optionally the dead-letter topic. All integers in this file are varints. */
+/** `queue · count · lease · tags`, optionally the dead-letter topic, and then optionally `worker · sequence · lost ranges · counts stalls`. All integers in this file are varints. */
 export function encodeTake(writer: ByteWriter, request: TakeRequest): void {
-  const { queue, count, leaseMs, tags, deadLetterTopic } = request;
+  const { queue, count, leaseMs, tags, deadLetterTopic, id } = request;
   writer.lenUtf8(queue);
   writer.varint(count);
   writer.varint(leaseMs);
@@ -138,6 +155,13 @@ export function encodeTake(writer: ByteWriter, request: TakeRequest): void {
   tags.forEach((tag) => writer.lenUtf8(tag));
   if (deadLetterTopic !== undefined) {
     writer.lenUtf8(deadLetterTopic);
+  }
+  if (id !== undefined) {
+    writer.varint(id.workerId);
+    writer.varint(id.sequence);
+    writer.varint(id.lost.length);
+    id.lost.forEach((range) => range.forEach((sequence) => writer.varint(sequence)));
+    writer.varint(Number(request.countsStalls === true));
   }
 }
 
@@ -148,8 +172,16 @@ export function readTake(body: Buffer, start: number, end: number): TakeRequest 
     const count = atMost(input.varint(), MAX_TAKE);
     const leaseMs = atLeast(atMost(input.varint(), MAX_PAUSE_MS), 1);
     const tags = readList(input, () => readName(input), MAX_TAGS);
-    const wanted = { queue, count, leaseMs, tags };
-    return input.remaining === 0 ? wanted : { ...wanted, deadLetterTopic: readName(input) };
+    const deadLetterTopic = input.remaining === 0 ? undefined : readName(input);
+    if (input.remaining === 0) {
+      return { queue, count, leaseMs, tags, deadLetterTopic };
+    }
+    const id = {
+      workerId: input.varint(),
+      sequence: input.varint(),
+      lost: readList(input, () => [input.varint(), input.varint()] as const, MAX_LOST_RANGES),
+    };
+    return { queue, count, leaseMs, tags, deadLetterTopic, id, countsStalls: input.varint() === 1 };
   });
 }
 
@@ -186,6 +218,30 @@ export function decodeGivenJobs(body: Buffer, start: number, end: number): Given
       offset: input.varint(),
       tries: input.varint(),
       postponed: input.varint(),
+    }));
+    return { jobs, bytes: Buffer.from(input.view(input.remaining)) };
+  });
+}
+
+/** The response to a take with `id`: `count`, for each job `offset · tries · postponed · expiries`, then the batches */
+export function encodeLeases(writer: ByteWriter, { jobs, batches }: Given): void {
+  writer.varint(jobs.length);
+  for (const { offset, tries, postponed = 0, expiries = 0 } of jobs) {
+    writer.varint(offset);
+    writer.varint(tries);
+    writer.varint(postponed);
+    writer.varint(expiries);
+  }
+  batches.forEach((batch) => writer.bytes(batch));
+}
+
+export function decodeLeases(body: Buffer, start: number, end: number): GivenBytes {
+  return decodeWhole(body, start, end, (input) => {
+    const jobs = readList(input, () => ({
+      offset: input.varint(),
+      tries: input.varint(),
+      postponed: input.varint(),
+      expiries: input.varint(),
     }));
     return { jobs, bytes: Buffer.from(input.view(input.remaining)) };
   });

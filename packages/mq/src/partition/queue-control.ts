@@ -62,7 +62,7 @@ export class QueueControl {
     result: new JobNotes(16 << 20),
     /** For a message with the id of an unfinished job: the offset of that job if the message was ignored, or "" if it has replaced it. */
     duplicate: new JobNotes(4 << 20),
-    /** For an open job of `runNow`: its number of deliveries at that time. */
+    /** For an open job of `runNow`: its number of deliveries at that time. For a leased job: see `setFinal` and `LostTakes`. */
     next: new JobNotes(8 << 20),
     /** Marks a job that was canceled while it ran. */
     cancel: new JobNotes(8 << 20),

@@ -15,7 +15,7 @@ export interface OpenJob {
   readonly isLeased?: boolean;
   /** The number of attempts that ended with an expired lease. Stored in the extension. */
   readonly expiries?: number;
-  /** The number of deliveries that were postponed, which are no attempts to a worker. Stored with the control. */
+  /** The number of deliveries that use no attempt, such as postponed ones. Stored with the control. */
   readonly postponed?: number;
   /** Whether the last delivery was postponed. Stored with the control. */
   readonly isPostponed?: boolean;

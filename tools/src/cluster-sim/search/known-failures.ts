@@ -14,15 +14,7 @@ export interface Finding {
 }
 
 /** Faults that are not fixed yet. They do not fail a run. After a fix, move the entry to `MUTATIONS`. */
-export const KNOWN_FAILURES: readonly Finding[] = [
-  {
-    id: "job-discarded-without-running",
-    failure:
-      /^jobs: (one-attempt job \S+ was acknowledged but never finished(; )?)+(and \d+ more)?$/u,
-    focus: ["jobs", "power", "zones"],
-    seed: 14,
-  },
-];
+export const KNOWN_FAILURES: readonly Finding[] = [];
 
 export function explains(
   { failure, story }: Finding,

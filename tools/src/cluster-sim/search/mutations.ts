@@ -43,6 +43,15 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 1,
   },
   {
+    id: "job-discarded-without-running",
+    patches: [
+      { file: "mq/client/worker/take-ids.js", find: "lost: this.#lost", replace: "lost: []" },
+    ],
+    failure: /^jobs: one-attempt job \S+ was acknowledged but never finished/u,
+    focus: ["jobs", "power", "zones"],
+    seed: 14,
+  },
+  {
     id: "leader-that-cannot-replicate-stays",
     patches: [
       { file: "raft/transport/peers/mtu-probe.js", find: "10 << 10", replace: "0" },

@@ -10,12 +10,11 @@ const TOPIC = "jobs";
 /** A wrong clock can move a delay by a minute. */
 const FINISH_MS = 90_000;
 
-/** Every acknowledged job must run, or be reported to a worker. Some are delayed, fail once, or have one attempt. */
+/** Every acknowledged job must run. Some are delayed, fail once, or have one attempt. */
 export const jobs: Workload = async (app, random) => {
   const { cluster } = app;
   const sends = new Map<string, Call<unknown>>();
   const runs: RunEvent[] = [];
-  const reported = new Set<string>();
   const failure = new Error("the first attempt fails");
   const options = {
     plain: {},
@@ -32,10 +31,9 @@ export const jobs: Workload = async (app, random) => {
     const activity = app.activity("worker", TOPIC);
     const worker = (await open()).worker({
       leaseMs: 5000,
-      onError(error, job) {
+      onError(error) {
         if (error !== failure) {
           app.onError(error);
-          reported.add(String(JSON.parse(job?.message.text() ?? "null")).trim());
         }
       },
     });
@@ -62,8 +60,7 @@ export const jobs: Workload = async (app, random) => {
   });
 
   const toEvent = ([value, call]: [string, Call<unknown>]): AddEvent => {
-    const accepted =
-      cluster.losses.covers(TOPIC, call) || reported.has(value) ? "unknown" : "added";
+    const accepted = cluster.losses.covers(TOPIC, call) ? "unknown" : "added";
     return {
       event: "add",
       value,

@@ -18,6 +18,8 @@ export class Attempt {
   readonly offset: number;
   /** The number of deliveries, which identifies the lease. */
   readonly tries: number;
+  /** The number of earlier deliveries whose lease has expired. */
+  readonly expiries: number;
   readonly job: Job;
   /** The end of the lease by `performance.now()`. It counts from the request, so the leader's lease ends no earlier. */
   expiresMs: number;
@@ -30,6 +32,8 @@ export class Attempt {
   isReleased = false;
   /** The job returns to the queue without having failed. */
   isPostponed = false;
+  /** The outcome is a renewal for 0 ms, so that the leader counts an expired lease and no failure. */
+  isStalled = false;
   /** The job was moved to the dead-letter topic. */
   isDead = false;
   /** The texts of the outcome: see `SettledJob`. */
@@ -40,13 +44,14 @@ export class Attempt {
 
   constructor(
     part: WorkerPartition,
-    { offset, tries, postponed = 0 }: GivenJob,
+    { offset, tries, postponed = 0, expiries = 0 }: GivenJob,
     expiresMs: number,
     owner: AttemptOwner,
   ) {
     this.part = part;
     this.offset = offset;
     this.tries = tries;
+    this.expiries = expiries;
     this.job = new Job(tries - postponed, this);
     this.expiresMs = expiresMs;
     this.#owner = owner;

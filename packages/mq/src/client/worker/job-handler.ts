@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { messageOf } from "@dt/codec/internal";
 import { JobHeader } from "../../batch/job-headers.ts";
+import { MqError } from "../../errors.ts";
 import type { Attempt } from "./attempt.ts";
 import { attemptOptionsOf, type AttemptOptions } from "./attempt-options.ts";
 import { reasonOf } from "./failure-reason.ts";
@@ -8,7 +9,7 @@ import { stackOf, type DeadLetterSender } from "./dead-letter.ts";
 import { toJson, UnrecoverableError, type Job } from "./job.ts";
 import type { OutageRetry } from "../outage.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
-import type { ResolvedWorkerOptions } from "./worker-options.ts";
+import { failedJobOf, type ResolvedWorkerOptions } from "./worker-options.ts";
 
 /** Processes one message. The job is complete when the handler returns, and is retried if it throws. */
 export type WorkHandler = (message: ReceivedMessage, job: Job) => Promise<void> | void;
@@ -45,7 +46,7 @@ export class JobHandler {
   /** Resolves with the delay before the next attempt, or null if the job is complete. */
   async handle(attempt: Attempt, message: ReceivedMessage): Promise<number | null> {
     const { job } = attempt;
-    const { deadLetterTopic } = this.#options;
+    const { deadLetterTopic, maxStalls } = this.#options;
     const own = attemptOptionsOf(message);
     const { timeoutMs = this.#options.timeoutMs } = own;
     // Without a dead-letter topic, giving up would lose the job, so only its sender may ask for that.
@@ -53,9 +54,10 @@ export class JobHandler {
     const maxTries = own.maxTries ?? defaultTries;
     let reason: string;
     let failure: unknown;
-    let isFinal = job.tries >= maxTries;
+    const exceedsStalls = maxTries < Infinity && attempt.expiries > (maxStalls ?? Infinity);
+    let isFinal = job.tries >= maxTries || exceedsStalls;
     attempt.message = message;
-    if (job.tries > maxTries) {
+    if (job.tries > maxTries || exceedsStalls) {
       // Earlier workers died while they held the job, or allowed more attempts.
       reason = await this.#lastReason(attempt, message);
     } else {
@@ -88,6 +90,10 @@ export class JobHandler {
         failure = error;
         reason = reasonOf(error);
         isFinal ||= error instanceof UnrecoverableError;
+        if (maxStalls !== null && attempt.isLost) {
+          attempt.isStalled = true;
+          return 0;
+        }
       }
     }
     attempt.error = shorten(reason);
@@ -97,6 +103,9 @@ export class JobHandler {
         attempt.result = JSON.stringify({ error: attempt.error });
       }
       if (deadLetterTopic === null) {
+        const cause = failure === undefined ? {} : { cause: failure };
+        const error = new MqError({ code: "DT_MQ_JOB_FAILED", reason: attempt.error }, cause);
+        this.#options.onDiscard(error, failedJobOf(attempt, message));
         return null;
       }
       try {

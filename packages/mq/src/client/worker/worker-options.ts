@@ -1,5 +1,6 @@
 import { is } from "@dt/codec/internal";
 import { MAX_PAUSE_MS, MAX_TAGS } from "../../command/work.ts";
+import type { MqError } from "../../errors.ts";
 import { resolveOptions, SHORT_STRING } from "../check-options.ts";
 import type { UnreadableError } from "../consumer/read-messages.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
@@ -49,6 +50,13 @@ export interface WorkerOptions {
   /** The number of attempts before a message goes to `deadLetterTopic`. Without that topic, it only causes a warning. Default 5. */
   readonly maxTries?: number;
   /**
+   * How often a job is redelivered after its lease has expired, as when its worker dies. These deliveries use no attempt, so
+   * even a job with `maxTries: 1` can start again. One more expired lease fails the job, unless it is retried indefinitely.
+   * With 4 or more, a job that crashes its workers does not fail the jobs beside it. Set it on all workers of a queue.
+   * Default: none, so each expired lease uses an attempt, as it does with servers up to version 0.5.0.
+   */
+  readonly maxStalls?: number | undefined;
+  /**
    * The topic that receives messages after `maxTries` attempts. Default: none, so jobs are retried
    * indefinitely.
    *
@@ -70,6 +78,12 @@ export interface WorkerOptions {
    */
   readonly onError?: (error: unknown, job?: FailedJob) => void;
   /**
+   * Called with DT_MQ_JOB_FAILED before a job that has failed for good is discarded, because there is no `deadLetterTopic`.
+   * The `cause` is the handler's error, if it threw one. An error thrown here ends the worker, and the job stays in the queue.
+   * Default: a process warning, unless `onError` has received the cause.
+   */
+  readonly onDiscard?: (error: MqError, job: FailedJob) => void;
+  /**
    * Called with DT_MQ_CODEC for each job in a stored batch that cannot be read. If it returns, the job counts as complete.
    * Default: none, so the error goes to `onError` and the job is retried.
    */
@@ -77,8 +91,9 @@ export interface WorkerOptions {
 }
 
 export type ResolvedWorkerOptions = Required<
-  Omit<WorkerOptions, "deadLetterTopic" | "onUnreadable" | "timeoutMs">
+  Omit<WorkerOptions, "deadLetterTopic" | "onUnreadable" | "timeoutMs" | "maxStalls">
 > & {
+  readonly maxStalls: number | null;
   readonly timeoutMs: number | null;
   readonly onUnreadable: ((error: UnreadableError) => void) | null;
   readonly deadLetterTopic: string | null;
@@ -96,6 +111,8 @@ const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage" | "onFailure"> = {
   retryMs: 1000,
   maxRetryMs: 3_600_000,
   maxTries: 5,
+  maxStalls: null,
+  onDiscard: warnOfDiscard,
   deadLetterTopic: null,
   onError: (error) => process.emitWarning(String(error), "MqWarning"),
 };
@@ -106,11 +123,13 @@ const RULES = {
   retryMs: is.integer(0, MAX_PAUSE_MS),
   maxRetryMs: is.integer(0, MAX_PAUSE_MS),
   maxTries: is.integer(1, 1_000_000),
+  maxStalls: is.nullable(is.integer(0, 1_000_000)),
   tags: is.matching(
     `up to ${MAX_TAGS} strings of up to 249 characters`,
     (tags: unknown[]) => is.arrayOf(SHORT_STRING)(tags, "", []) && tags.length <= MAX_TAGS,
   ),
   onError: is.func,
+  onDiscard: is.func,
   onUnreadable: is.nullable(is.func),
 };
 
@@ -119,6 +138,7 @@ const REMEDIES = {
   limiter: "use queue.configure({ rate })",
   lockDuration: "use leaseMs",
   attempts: "use maxTries",
+  maxStalledCount: "use maxStalls",
   backoff: "use retryMs and maxRetryMs",
   removeOnComplete: "use queue.configure({ keepFinishedMs })",
   removeOnFail: "use queue.configure({ keepFinishedMs })",
@@ -162,13 +182,27 @@ export function resolveWorkerOptions(
 }
 
 function withJob(onError: ResolvedWorkerOptions["onError"]): ResolvedWorkerOptions["onFailure"] {
-  return (error, { part, job }, message) => {
+  return (error, attempt, message) => {
     if (onError.length < 2) {
       onError(error);
     } else {
-      onError(error, { queue: part.queue, id: job.id, message, tries: job.tries });
+      onError(error, failedJobOf(attempt, message));
     }
   };
+}
+
+export function failedJobOf({ part, job }: Attempt, message: ReceivedMessage): FailedJob {
+  return { queue: part.queue, id: job.id, message, tries: job.tries };
+}
+
+function warnOfDiscard(error: MqError, { queue, message }: FailedJob): void {
+  if (error.cause === undefined) {
+    const position = `${message.topic}/${message.partition}/${message.offset}`;
+    process.emitWarning(
+      `job ${position} was discarded from queue ${JSON.stringify(queue)}: ${error.message}`,
+      "MqWarning",
+    );
+  }
 }
 
 function warnOfFailure(error: unknown, { part, offset, job }: Attempt): void {

@@ -3,6 +3,7 @@ import { decodeJobList } from "../../command/queue.ts";
 import {
   decodeGiven,
   decodeGivenJobs,
+  decodeLeases,
   decodeLost,
   encodeAwait,
   encodeSettle,
@@ -13,13 +14,15 @@ import {
   notesBytes,
   type GivenBytes,
   type SettledJob,
+  type TakeRequest,
 } from "../../command/work.ts";
 import { MqError } from "../../errors.ts";
 import { decodeJson, encodeJson } from "../../group/group-request.ts";
-import type { MqChannel } from "../channel.ts";
+import type { ChannelCallOptions, MqChannel } from "../channel.ts";
 import type { MessageSource } from "../consumer/received-message.ts";
 import { callAtLevel, unlessLevel } from "../queue/queue-calls.ts";
 import { isGone, toMqError } from "../to-mq-error.ts";
+import { TakeIds } from "./take-ids.ts";
 
 const WAIT_MS = 10_000;
 /** The response timeout, in addition to the long-poll time. */
@@ -34,6 +37,14 @@ interface Outcome {
   readonly reject: (error: Error) => void;
 }
 
+/** Returns until when requests omit the fields that a server has rejected. Rethrows any other error. */
+function legacyUntilMs(error: unknown): number {
+  if (!(error instanceof MqError && error.code === "DT_MQ_REQUEST_MALFORMED")) {
+    throw error;
+  }
+  return performance.now() + LEGACY_MS;
+}
+
 /** A worker's view of one partition. */
 export class WorkerPartition implements MessageSource {
   readonly queue: string;
@@ -46,15 +57,19 @@ export class WorkerPartition implements MessageSource {
   isFull = false;
   /** Outcomes that failed to reach the partition. A take before them could return the same jobs with an expired lease. */
   unsent = 0;
+  /** A take has failed in an outage, and the leader may have leased jobs for it. */
+  hasLostTake = false;
   /** The number of jobs whose handlers have not ended. */
   running = 0;
   /** No request for cancellations may start before this time, by `performance.now()`. It is Infinity while one is in flight. */
   watchAfterMs = 0;
   readonly #channel: MqChannel;
   readonly #outcomes: Outcome[] = [];
+  readonly #takeIds = new TakeIds();
   #isGone = false;
   /** By `performance.now()`. */
   #legacyUntilMs = 0;
+  #withoutIdUntilMs = 0;
 
   constructor(
     channel: MqChannel,
@@ -70,16 +85,48 @@ export class WorkerPartition implements MessageSource {
     this.queue = queue;
   }
 
-  /** If the response is lost, its jobs are redelivered when their leases expire. */
-  take(
-    count: number,
-    leaseMs: number,
-    tags: readonly string[],
-    deadLetterTopic: string,
-  ): Promise<GivenBytes> {
-    const { groupId, queue } = this;
+  /** Also returns the jobs of earlier takes whose responses were lost. */
+  async take(wanted: TakeRequest): Promise<GivenBytes> {
+    const given =
+      performance.now() < this.#withoutIdUntilMs ? null : await this.#takeWithId(wanted, CALL);
+    return given ?? this.#takeWithoutId(wanted);
+  }
+
+  /** Returns the jobs of a failed take without asking for others. */
+  async reportLostTake(options: ChannelCallOptions): Promise<void> {
+    if (this.hasLostTake) {
+      const nothing = { queue: this.queue, count: 0, leaseMs: 1, tags: [], deadLetterTopic: "" };
+      await this.#takeWithId(nothing, { ...CALL, ...options });
+      this.hasLostTake = false;
+    }
+  }
+
+  /** Resolves with null if the server is of version 0.5.0 or earlier. */
+  async #takeWithId(wanted: TakeRequest, options: ChannelCallOptions): Promise<GivenBytes | null> {
+    try {
+      const given = await this.#channel.call(
+        MqCommand.take,
+        this.groupId,
+        this.#encodeWithId,
+        wanted,
+        decodeLeases,
+        options,
+      );
+      this.#takeIds.received(given.jobs.length);
+      return given;
+    } catch (error) {
+      this.#withoutIdUntilMs = legacyUntilMs(error);
+      return null;
+    }
+  }
+
+  readonly #encodeWithId: typeof encodeTake = (writer, wanted) =>
+    encodeTake(writer, { ...wanted, id: this.#takeIds.next() });
+
+  #takeWithoutId(wanted: TakeRequest): Promise<GivenBytes> {
+    const { groupId } = this;
     const { take } = MqCommand;
-    const wanted = { queue, count, leaseMs, tags, deadLetterTopic };
+    const { queue, count, leaseMs, tags } = wanted;
     const legacy = (): Promise<GivenBytes> =>
       this.#channel.call(
         take,
@@ -99,16 +146,14 @@ export class WorkerPartition implements MessageSource {
 
   #orLegacy<T>(call: Promise<T>, legacy: () => Promise<T>): Promise<T> {
     return call.catch((error: unknown) => {
-      if (!(error instanceof MqError && error.code === "DT_MQ_REQUEST_MALFORMED")) {
-        throw error;
-      }
-      this.#legacyUntilMs = performance.now() + LEGACY_MS;
+      this.#legacyUntilMs = legacyUntilMs(error);
       return legacy();
     });
   }
 
   /** Resolves when jobs may be available. */
   async wait(signal: AbortSignal): Promise<void> {
+    await this.reportLostTake({ signal });
     const request = { queue: this.queue, waitMs: WAIT_MS };
     const timeoutMs = WAIT_MS + RESPONSE_MS;
     const options = { idempotent: true, toError: toMqError, signal, timeoutMs };

@@ -229,6 +229,10 @@ export class Worker {
     while (this.#tasks > 0) {
       await new Promise<void>((resolve) => (this.#onIdle = resolve));
     }
+    // The outage was reported with the take. If it continues, the leases expire.
+    await Promise.allSettled(
+      [...this.#parts.values()].map((part) => part.reportLostTake({ timeoutMs: RELEASE_MS })),
+    );
   }
 
   /** Discovers the current partitions. */
@@ -307,10 +311,17 @@ export class Worker {
     part.isReady = false;
     this.#free -= count;
     let given = NOTHING;
-    const { leaseMs, tags, deadLetterTopic } = this.#options;
+    const { leaseMs, tags, deadLetterTopic, maxStalls } = this.#options;
     const expiresMs = performance.now() + leaseMs;
     try {
-      given = await part.take(count, leaseMs, tags, deadLetterTopic ?? "");
+      given = await part.take({
+        queue: this.queue,
+        count,
+        leaseMs,
+        tags,
+        deadLetterTopic: deadLetterTopic ?? "",
+        countsStalls: maxStalls !== null,
+      });
       part.isFull = false;
     } catch (error) {
       if (isGone(error)) {
@@ -318,6 +329,7 @@ export class Worker {
         return;
       }
       if (isOutage(error)) {
+        part.hasLostTake = true;
         // The wait that follows holds no job slot, so the other partitions continue.
         await this.#retry.backOff(error);
       } else if (!(error instanceof MqError && error.code === "DT_MQ_JOBS_FULL")) {
@@ -410,7 +422,8 @@ export class Worker {
     }
     this.#free++;
     this.#schedule();
-    const retryKind = attempt.isPostponed ? "postponed" : undefined;
+    const failureKind = attempt.isStalled ? "renewal" : undefined;
+    const retryKind = attempt.isPostponed ? "postponed" : failureKind;
     const kind = attempt.isDead ? "deadLetter" : retryKind;
     const outcome: SettledJob = {
       offset,

@@ -87,9 +87,23 @@ export class ControlPlan {
     }
   }
 
+  /** Does nothing below `HISTORY_LEVEL`. */
+  noteNext(offset: number, text: string): void {
+    this.note("next", offset, this.#hasHistoryLevel ? text : undefined);
+  }
+
+  /** The stored and pending `next` notes that start with `prefix`. */
+  nextNotes(prefix: string): (readonly [offset: number, text: string])[] {
+    const pending = this.#notes.filter(({ kind }) => kind === "next");
+    return [
+      ...Array.from(this.#stored?.notes.next.all ?? [], ([at, { text }]) => [at, text] as const),
+      ...pending.map(({ offset, text }) => [offset, text] as const),
+    ].filter(([, text]) => text.startsWith(prefix));
+  }
+
   /** Records `runNow`. The note is obsolete once the job has another number of deliveries. */
   setNext(offset: number, tries: number): void {
-    this.note("next", offset, this.#hasHistoryLevel ? String(tries) : undefined);
+    this.noteNext(offset, String(tries));
   }
 
   isNext(offset: number, tries: number): boolean {
@@ -99,7 +113,7 @@ export class ControlPlan {
   /** Records that the worker of this delivery is writing a dead letter. Version 0.4.0 takes the note for an obsolete one of `setNext`. */
   setFinal(offset: number, tries: number): void {
     this.#final.add(offset);
-    this.note("next", offset, this.#hasHistoryLevel ? `final ${tries}` : undefined);
+    this.noteNext(offset, `final ${tries}`);
   }
 
   isFinal(offset: number, tries: number): boolean {

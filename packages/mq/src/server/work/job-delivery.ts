@@ -29,6 +29,8 @@ export interface DeliverySource {
   endOffset(): number;
   /** The stored state of the queue. */
   queue(): WorkQueue | undefined;
+  /** Whether workers may still report that expired leases never reached them. */
+  awaitsReports(): boolean;
 }
 
 /** Gives the jobs of one queue to workers: first one whose lease has expired, then the due retries, and then the others in the order of the lanes. */
@@ -53,8 +55,7 @@ export class JobDelivery {
     const dueMsOf = (jobs: DueJobs<OpenJob>): number =>
       jobs.first(open, find, nowMs) === null ? jobs.nextMs : nowMs;
     const expired = find(order.expired.first(open, find, nowMs) ?? -1);
-    const isAdmitted =
-      expired !== null && isolationOf(connection).admits(expired, this.#source.nodeId, nowMs);
+    const isAdmitted = expired !== null && this.#admits(expired, connection, nowMs);
     const admittedMs = isAdmitted ? nowMs : nowMs + ISOLATION_POLL_MS;
     // An expired job still has its slot, so the concurrency limit does not delay it.
     const times = [expired === null ? order.expired.nextMs : admittedMs];
@@ -125,9 +126,8 @@ export class JobDelivery {
     }
     const suspect = offset;
     const job = required(plan.find(suspect), "the expired job");
-    const isolation = isolationOf(connection);
-    if (isolation.admits(job, this.#source.nodeId, plan.nowMs)) {
-      isolation.add(
+    if (this.#admits(job, connection, plan.nowMs)) {
+      isolationOf(connection).add(
         job,
         () => this.#source.queue()?.open.get(suspect),
         plan.nowMs,
@@ -135,6 +135,13 @@ export class JobDelivery {
       );
       response.add(await response.open(dueReader, suspect), suspect);
     }
+  }
+
+  #admits(expired: OpenJob, connection: object, nowMs: number): boolean {
+    return (
+      !this.#source.awaitsReports() &&
+      isolationOf(connection).admits(expired, this.#source.nodeId, nowMs)
+    );
   }
 
   /** Delivers open jobs in the order of their due times. */

@@ -18,10 +18,11 @@ export function withLeaseIds(given: Given, histories: Histories): Given {
   if (base === 0) {
     return given;
   }
-  const jobs = given.jobs.map(({ offset, tries, postponed = 0 }) => ({
+  const jobs = given.jobs.map(({ offset, tries, postponed = 0, expiries = 0 }) => ({
     offset,
     tries: base + tries,
     postponed: base + postponed,
+    expiries,
   }));
   return { jobs, batches: given.batches };
 }

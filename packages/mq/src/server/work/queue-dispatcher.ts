@@ -6,6 +6,7 @@ import { encodeOffset } from "../../command/offset.ts";
 import {
   encodeGiven,
   encodeGivenJobs,
+  encodeLeases,
   encodeLost,
   type SettleRequest,
   type TakeRequest,
@@ -23,6 +24,7 @@ import type { ServedPartition } from "../served-partition.ts";
 import { JobDelivery } from "./job-delivery.ts";
 import { JOB_BYTES, JobOrder } from "./job-order.ts";
 import { noteLegacyWorker, settleLeases, withLeaseIds } from "./lease-ids.ts";
+import { LostTakes } from "./lost-takes.ts";
 import { MAX_OPEN, WorkPlan, type JobMessage } from "./work-plan.ts";
 
 /** The shortest and the longest interval between checks of the feature level. */
@@ -68,6 +70,7 @@ export class QueueDispatcher {
   readonly #state: PartitionState;
   readonly #order: JobOrder;
   readonly #delivery: JobDelivery;
+  readonly #lostTakes = new LostTakes();
   #calls: WorkCall[] = [];
   #isBusy = false;
   /** The highest feature level seen. */
@@ -95,6 +98,7 @@ export class QueueDispatcher {
       nodeId: group.nodeId,
       endOffset: () => this.#state.nextOffset,
       queue: () => this.#state.queues.all.get(name),
+      awaitsReports: () => this.#lostTakes.awaitsReports,
     });
   }
 
@@ -130,6 +134,9 @@ export class QueueDispatcher {
     const queue = this.#state.queues.all.get(this.#name);
     const version = queue?.version ?? 0;
     const trims = queue?.trims ?? 0;
+    if (version !== this.#version) {
+      this.#lostTakes.takeOver(queue);
+    }
     if (version !== this.#version || queue !== this.#queue || trims !== this.#trims) {
       this.#queue = queue;
       this.#trims = trims;
@@ -147,6 +154,7 @@ export class QueueDispatcher {
         await this.#serve(calls);
       } catch (error) {
         this.#order.reset();
+        this.#lostTakes.reset();
         calls.forEach(({ request }) => fail(request, error));
       }
       this.#memory.resize(0);
@@ -287,6 +295,12 @@ export class QueueDispatcher {
   }
 
   async #take(plan: WorkPlan, request: IncomingRequest, take: TakeRequest): Promise<() => void> {
+    const { id } = take;
+    const lost = this.#lostTakes;
+    // Released jobs join the lanes in the next plan, and this take must not overtake them.
+    if (id !== undefined && (lost.isLost(id) || lost.release(plan, id) || take.count === 0)) {
+      return () => request.reply(encodeLeases, { jobs: [], batches: [] });
+    }
     if (!plan.join(take.tags)) {
       return () => rejectRequest(request, "DT_MQ_QUEUE_TAGS");
     }
@@ -310,7 +324,11 @@ export class QueueDispatcher {
       noteLegacyWorker(request.connection);
       return () => request.reply(encodeGiven, given);
     }
-    return () => request.reply(encodeGivenJobs, withLeaseIds(given, this.#state.histories));
+    if (id !== undefined) {
+      lost.record(plan, id, given.jobs);
+    }
+    const encode = id === undefined ? encodeGivenJobs : encodeLeases;
+    return () => request.reply(encode, withLeaseIds(given, this.#state.histories));
   }
 
   /** A new partition reaches `EXTENSION_LEVEL` after its first heartbeats. The log must record the use even if the worker has stopped by then. */

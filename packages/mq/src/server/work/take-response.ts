@@ -12,6 +12,7 @@ export class TakeResponse {
   readonly leaseMs: number;
   readonly #plan: WorkPlan;
   readonly #count: number;
+  readonly #countsStalls: boolean;
   readonly #jobs: GivenJob[] = [];
   readonly #batches: Buffer[] = [];
   #bytes = 0;
@@ -19,10 +20,11 @@ export class TakeResponse {
   /** The messages of the last batch, which are not copied yet. */
   #last: { readonly batch: OpenBatch; readonly offsets: number[] } | null = null;
 
-  constructor(plan: WorkPlan, { count, leaseMs }: TakeRequest) {
+  constructor(plan: WorkPlan, { count, leaseMs, countsStalls = false }: TakeRequest) {
     this.leaseMs = leaseMs;
     this.#plan = plan;
     this.#count = count;
+    this.#countsStalls = countsStalls;
   }
 
   /** Whether another job fits. */
@@ -60,7 +62,7 @@ export class TakeResponse {
     }
     this.#last ??= { batch, offsets: [] };
     this.#last.offsets.push(offset);
-    this.#jobs.push(this.#plan.give(offset, this.leaseMs));
+    this.#jobs.push(this.#plan.give(offset, this.leaseMs, this.#countsStalls));
     this.#bytes += batch.byteLength(offset);
   }
 

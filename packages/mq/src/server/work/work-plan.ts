@@ -348,17 +348,19 @@ export class WorkPlan {
     }
   }
 
-  /** Leases a job for `leaseMs`. */
-  give(offset: number, leaseMs: number): GivenJob {
+  /** Leases a job for `leaseMs`. With `countsStalls`, an expired lease uses no attempt, unless the attempt is known to have failed. */
+  give(offset: number, leaseMs: number, countsStalls: boolean = false): GivenJob {
     const job = this.find(offset);
     const tries = (job?.tries ?? 0) + 1;
     const expiries = (job?.expiries ?? 0) + Number(job?.isLeased === true);
-    const postponed = job?.postponed ?? 0;
+    const isStall =
+      countsStalls && job?.isLeased === true && !this.control.isFinal(offset, job.tries);
+    const postponed = (job?.postponed ?? 0) + Number(isStall && this.control.isEnabled);
     this.#retries += Number(tries > 1 && job?.isPostponed !== true);
     this.control.started(offset, tries - postponed);
     this.control.note("error", offset, job?.isLeased === true ? EXPIRED : undefined);
     this.set(offset, { tries, dueMs: this.nowMs + leaseMs, isLeased: true, expiries, postponed });
-    return { offset, tries, postponed };
+    return { offset, tries, postponed, expiries };
   }
 
   /**
