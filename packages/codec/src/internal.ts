@@ -21,4 +21,5 @@ export { formatAddress, parseAddress, parseAddresses, type HostPort } from "./ut
 export { describeJsonExcess } from "./util/json-excess.ts";
 export { describeJsonError, describeYamlError, parseJson } from "./util/syntax-errors.ts";
 export { describeIssue, isStandardSchema, pathOf } from "./util/standard-schema.ts";
-export type { SchemaIssue, SchemaResult } from "./util/standard-schema.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "./util/standard-schema.ts";
+export { decodeJson, encodeJson, rejectInput, validateInput } from "./util/json-values.ts";

@@ -243,6 +243,16 @@ export type RaftFault =
       readonly connectError?: Error | undefined;
     }
   /**
+   * The `apply` of `createStateMachine` threw, or its result is not JSON. Its changes until then remain.
+   * Remedy: Fix the `cause`. To reject a command, throw a `ServiceError`.
+   */
+  | { readonly code: "DT_RAFT_COMMAND_FAILED" }
+  /**
+   * A stream of `createGroupClient` lost its node after the first message.
+   * Remedy: Pass the request as a function of the last message, so that the stream resumes.
+   */
+  | { readonly code: "DT_RAFT_STREAM_INTERRUPTED"; readonly method: string }
+  /**
    * No node in the cluster hosts this group. Nothing was executed.
    * Remedy: Fix the id, or add the group.
    */
@@ -340,6 +350,8 @@ export type RaftFault =
 
 /** Codes after which a write may have been executed although it was not acknowledged. */
 const MAY_HAVE_EXECUTED: ReadonlySet<RaftFault["code"]> = new Set([
+  "DT_RAFT_COMMAND_FAILED",
+  "DT_RAFT_STREAM_INTERRUPTED",
   "DT_RAFT_LEADERSHIP_LOST",
   "DT_RAFT_LOG_FAILED",
   "DT_RAFT_APPLY_FAILED",
@@ -383,6 +395,10 @@ function describe(fault: RaftFault): string {
       return fault.leader === null
         ? "this node is not the leader, and the leader is unknown"
         : `this node is not the leader; the leader is node ${fault.leader.nodeId} at ${addressText(fault.leader)}`;
+    case "DT_RAFT_COMMAND_FAILED":
+      return "apply failed, and may have changed the state; see the cause";
+    case "DT_RAFT_STREAM_INTERRUPTED":
+      return `the stream of ${fault.method} was interrupted; to resume it, pass the request as a function of the last message`;
     case "DT_RAFT_LEADERSHIP_LOST":
       return `the leader of term ${fault.term} stepped down; a write may still be committed`;
     case "DT_RAFT_PROPOSALS_FULL":

@@ -121,3 +121,9 @@ export type { StoreRegistry, StoreStart } from "./transport/handshake/store-regi
 export type { LeaderPriority } from "./node/admin/preferred-leaders.ts";
 
 export * from "./legacy.ts";
+
+export { createGroupClient } from "./client/group-client.ts";
+export type { GroupClient, GroupClientOptions } from "./client/group-client.ts";
+export { createStateMachine } from "./node/objects/create-state-machine.ts";
+export type { ReplicatedState, StateMachineOptions } from "./node/objects/create-state-machine.ts";
+export type { ReadBarrierOptions } from "./node/promises/group-promises.ts";

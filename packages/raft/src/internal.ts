@@ -17,3 +17,6 @@ export { LOG_START_ID } from "./core/replication/snapshotting.ts";
 export { asGroupRejection } from "./client/call/group-rejection.ts";
 export { LevelFault } from "./node/snapshots/restore-snapshot.ts";
 export { relabelSnapshot } from "./node/snapshots/envelope.ts";
+export { snapshotOf, snapshotPauseOf } from "./node/objects/object-snapshot.ts";
+export { restoreValue } from "./node/objects/restore-value.ts";
+export { classOf, problemOf, StateCheck } from "./node/objects/state-check.ts";

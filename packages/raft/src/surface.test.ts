@@ -40,6 +40,8 @@ describe("the public API", () => {
       "asServiceError",
       "chainAfter",
       "continuing",
+      "createGroupClient",
+      "createStateMachine",
       "cutBatch",
       "decodeConfigPayload",
       "encodeConfigPayload",

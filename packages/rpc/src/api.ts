@@ -11,6 +11,7 @@ import type { PeerInfo } from "./handshake/peer.ts";
 import type { Status } from "./wire/status.ts";
 import type { StreamWindow } from "./stream/stream.ts";
 import type { Streams } from "./stream/streams.ts";
+import type { Metadata } from "./wire/metadata.ts";
 
 /**
  * An established connection, created by RpcServer or RpcClient. It is symmetric: both sides can
@@ -216,6 +217,8 @@ export interface IncomingRequest {
    * that have this request as their parent propagate it.
    */
   traceparent: string | null;
+  /** The metadata of the call, or an empty object. The peer chooses it, so verify it. */
+  readonly metadata: Metadata;
   /** The peer's initial receive window if the request opens a stream, otherwise null. */
   readonly stream: StreamOpening | null;
   /** Encodes the note for a successful response. Null if the caller asked for none. */

@@ -1,5 +1,6 @@
 import { Status, statusName } from "./wire/status.ts";
 import type { ResponseCode } from "./wire/response-code.ts";
+import { rejectAtCaller } from "@dt/codec/internal";
 
 /** The code and details of an RpcError. The error reference lists each code and how to handle it. */
 export type RpcFault =
@@ -43,6 +44,11 @@ export type RpcFault =
    * Remedy: Upgrade the peer, or use a unary method.
    */
   | { readonly code: "DT_RPC_NO_STREAMS" }
+  /**
+   * The call has metadata, which the peer does not support. It was not sent.
+   * Remedy: Upgrade the peer.
+   */
+  | { readonly code: "DT_RPC_NO_METADATA" }
   /**
    * The peer violated the stream protocol; see `violation`. The request may have been executed.
    * Remedy: Fix the peer.
@@ -218,7 +224,7 @@ export class RpcError extends Error {
   readonly remoteCode: string | null;
   /** The typed detail of the peer's response. It is a copy and may be kept. */
   readonly detail: Buffer | null;
-  /** The typed method that was called, if the message names it. */
+  /** The typed method that was called. */
   readonly method: string | null;
 
   constructor(fault: RpcFault, options?: RpcErrorOptions) {
@@ -263,6 +269,22 @@ export function withMethod(error: RpcError, method: string | null): RpcError {
   return method !== null && isAnonymous
     ? withoutStack(fault, cause === undefined ? { method } : { method, cause })
     : error;
+}
+
+/** Returns a copy of an RpcError with its `method`. The message is that of `withMethod`, because programs may compare it. */
+export function ofMethod(error: unknown, method: string | null): unknown {
+  if (!(error instanceof RpcError) || method === null) {
+    return error;
+  }
+  const { fault, cause, stack } = error;
+  const copy = withMethod(withoutStack(fault, cause === undefined ? {} : { cause }), method);
+  return Object.assign(copy, { method, stack });
+}
+
+/** Rejects a typed call with its method and the caller's stack. */
+export function failAtCaller(error: unknown, method: string | null): Promise<never> {
+  const own = ofMethod(error, method);
+  return own === error ? Promise.reject(error) : rejectAtCaller(own as RpcError);
 }
 
 /** The fault for a call that has no connection. */
@@ -342,6 +364,8 @@ function describe(fault: RpcFault): string {
       return (fault.source ?? null) === null
         ? `cancelled by the caller; the request was ${fault.wasSent ? "" : "not "}sent`
         : `the source of the outgoing messages failed: ${fault.source}`;
+    case "DT_RPC_NO_METADATA":
+      return "the peer does not support metadata; upgrade it";
     case "DT_RPC_NO_STREAMS":
       return "the peer does not support streams";
     case "DT_RPC_STREAM":

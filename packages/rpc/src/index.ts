@@ -131,6 +131,15 @@ export type {
   Responses,
   ServiceClient,
 } from "./service/create-client.ts";
+export {
+  bidiStream,
+  clientStream,
+  jsonService,
+  serverStream,
+  unary,
+} from "./service/json-service.ts";
+export type { JsonMethod } from "./service/json-service.ts";
+export type { Metadata } from "./wire/metadata.ts";
 export { methodCommand } from "./service/method-command.ts";
 export type { MethodCommands } from "./service/method-command.ts";
 export type { ServiceContext } from "./service/service-context.ts";

@@ -34,7 +34,7 @@ describe("options", () => {
       nodeId: 0,
       clusterId: "",
       role: "",
-      capabilities: ["groups", "streams"],
+      capabilities: ["groups", "streams", "call-metadata"],
     });
   });
 

@@ -1,5 +1,13 @@
 // Version 1 of Standard Schema, the interface that zod, valibot and ArkType implement.
 
+/** A schema of any library that implements Standard Schema, such as zod, valibot or ArkType. */
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly "~standard": {
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
 /** The result of a Standard Schema validation: the value or the issues. */
 export type SchemaResult<T> =
   | { readonly value: T; readonly issues?: undefined }

@@ -7,7 +7,7 @@ import { DiscardedEntryError } from "../core/history.ts";
 import { Role } from "../core/output.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import type { SessionCallId } from "../entry/session-prefix.ts";
-import { type LeaderHint, RaftError } from "../errors.ts";
+import { checker, type LeaderHint, RaftError } from "../errors.ts";
 import type { InspectReply, InspectRequest } from "../gen/raft.ts";
 import type { SnapshotMeta } from "../log/snapshot-store.ts";
 import { DONE } from "./admin/pending-admin-requests.ts";
@@ -43,6 +43,21 @@ import {
 } from "./state-machine.ts";
 import type { TransportReceiver } from "./transport.ts";
 import { nodeIdOf, type Configuration } from "../core/membership/membership.ts";
+import { is } from "@dt/codec/internal";
+import { readBarrier, type ReadBarrierOptions, write } from "./promises/group-promises.ts";
+
+/** The group of each state machine from `createStateMachine`, or null before it is opened. */
+export const GROUP_OF_MACHINE: WeakMap<object, object | null> = new WeakMap();
+
+function bindMachine(machine: object, group: object | null): void {
+  if (GROUP_OF_MACHINE.get(machine)) {
+    checker.reject([
+      "stateMachine: belongs to another replica; call createStateMachine for each addGroup",
+    ]);
+  } else if (GROUP_OF_MACHINE.has(machine)) {
+    GROUP_OF_MACHINE.set(machine, group);
+  }
+}
 
 /** The definition of a replica for `RaftGroup.open`. Most applications use `RaftServer.addGroup` instead. */
 export interface GroupConfig<R> extends BaseGroupConfig<R> {
@@ -81,10 +96,12 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * error if it cannot be opened, and with DT_RAFT_LOG_DAMAGED if no member has the missing entries.
    */
   static async open<R>(config: GroupConfig<R>, deps: GroupDeps): Promise<RaftGroup<R>> {
+    bindMachine(config.stateMachine, null);
     const opened = await openState(config, deps);
     let group: RaftGroup<R> | null = null;
     try {
       group = RaftGroup.#make(config, deps, opened);
+      bindMachine(config.stateMachine, group);
       group.#start();
       return group;
     } catch (error) {
@@ -234,6 +251,45 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     }
     this.#fibers.start("loop", () => this.#loop.run(), { daemon: true });
     this.#ticks.start();
+  }
+
+  /**
+   * Appends an entry, and resolves with its result once it is applied. Rejects with the errors of `propose`.
+   *
+   * A handler of this group can leave the errors of `write` and `readBarrier` uncaught. Its client is then redirected to the leader, or
+   * learns that the outcome is unknown if the handler has written before. The handler of a session call may write only once.
+   */
+  write(payload: Uint8Array, bizType: number = 0): Promise<R> {
+    return write(this, payload, bizType);
+  }
+
+  /**
+   * Waits until the state machine has every write that was acknowledged before this call, and resolves with the result of `read`.
+   * An `AsyncStateMachine` must be read in that function, which runs between its batches. Rejects with DT_RAFT_NOT_LEADER on a follower.
+   */
+  readBarrier<T = void>(read?: () => T, options?: ReadBarrierOptions): Promise<T> {
+    return readBarrier(this, read, options);
+  }
+
+  /**
+   * Resolves with the leader once this node knows one. It may be another node. Rejects with DT_RAFT_NO_LEADER after `timeoutMs`, which
+   * has no default, and with DT_RAFT_GROUP_STOPPED. With several members, call `listen` on the server first.
+   */
+  async waitForLeader(options?: { readonly timeoutMs?: number | undefined }): Promise<LeaderHint> {
+    const { timeoutMs = Infinity } = checker.resolve(
+      options,
+      { timeoutMs: undefined as number | undefined },
+      { timeoutMs: is.integer(0) },
+    );
+    const endMs = this.clock.nowMs() + timeoutMs;
+    let leader: LeaderHint | null = null;
+    await this.#parts.adminRequests.until(() =>
+      (leader = this.leader()) !== null || this.clock.nowMs() >= endMs ? DONE : null,
+    );
+    if (leader === null) {
+      throw new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: 0 });
+    }
+    return leader;
   }
 
   /**

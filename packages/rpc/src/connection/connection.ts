@@ -24,6 +24,8 @@ import type { Streams } from "../stream/streams.ts";
 import type { Status } from "../wire/status.ts";
 import type * as api from "../api.ts";
 import { Caller } from "../service/caller.ts";
+import { Capability } from "../wire/capabilities.ts";
+import { encodeMetadata, NO_METADATA } from "../wire/metadata.ts";
 
 export interface ConnectionDeps extends PipelineDeps {
   /** Called when the peer stops accepting new calls. Calls in flight still complete. */
@@ -164,6 +166,7 @@ export class Connection extends Caller implements api.Connection {
     }
     let traceparent = parent === null ? null : parent.traceparent;
     const limitMs = parent === null ? timeoutMs : timeWithin(parent, timeoutMs);
+    let metadata = parent?.outgoingMetadata ?? NO_METADATA;
     let outcome = completion;
     if (Number.isNaN(limitMs)) {
       // Checked before the interceptors, which expect an outcome for every call that they see.
@@ -171,7 +174,16 @@ export class Connection extends Caller implements api.Connection {
     }
     if (this.#callChain !== null) {
       const chain = this.#callChain;
-      const context = chain.enter(this, command, groupId, limitMs, traceparent, completion);
+      const context = chain.enter(
+        this,
+        command,
+        groupId,
+        limitMs,
+        traceparent,
+        completion,
+        metadata,
+      );
+      metadata = context.metadata;
       traceparent = context.traceparent;
       outcome = context;
     }
@@ -180,9 +192,20 @@ export class Connection extends Caller implements api.Connection {
       pipeline.outcome.fail(outcome, withoutStack(this.#lifecycle.callFault));
       return 0;
     }
+    const json = metadata === NO_METADATA ? null : encodeMetadata(metadata);
+    if (
+      json !== null &&
+      (typeof json !== "string" || !this.peer.capabilities.includes(Capability.metadata))
+    ) {
+      pipeline.outcome.fail(
+        outcome,
+        typeof json === "string" ? withoutStack({ code: "DT_RPC_NO_METADATA" }) : json,
+      );
+      return 0;
+    }
     const asksNote = parent !== null && parent.asksNote === true;
-    const isPlain = traceparent === null && opening === null && !asksNote;
-    const extension = isPlain ? null : new RequestExtension(traceparent, opening, asksNote);
+    const isPlain = traceparent === null && opening === null && !asksNote && json === null;
+    const extension = isPlain ? null : new RequestExtension(traceparent, opening, asksNote, json);
     const { calls } = pipeline;
     return calls.start(command, groupId, limitMs, encode, argument, outcome, extension);
   }

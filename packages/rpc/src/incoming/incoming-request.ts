@@ -16,6 +16,13 @@ import type { RequestExtension, StreamOpening } from "../wire/extension.ts";
 import type { Replies } from "./replies.ts";
 import type { ByteWriter } from "@dt/codec";
 import type * as api from "../api.ts";
+import { decodeMetadata, type Metadata, NO_METADATA } from "../wire/metadata.ts";
+
+/** The errors of other packages that have a response of their own if a handler throws them. */
+export const ERROR_RESPONSES: WeakMap<
+  object,
+  (request: api.IncomingRequest) => ServiceError | null
+> = new WeakMap();
 
 function encodeBytes(writer: ByteWriter, bytes: Uint8Array): void {
   if (!(bytes instanceof Uint8Array)) {
@@ -42,6 +49,8 @@ export class IncomingRequest implements api.IncomingRequest {
   readonly #replies: Replies;
   readonly #group: Group | null;
   #hasResponded = false;
+  /** JSON until it is first read, and null if that is malformed. */
+  #metadata: Metadata | string | null;
 
   constructor(
     connection: Connection,
@@ -66,8 +75,20 @@ export class IncomingRequest implements api.IncomingRequest {
     this.stream = extension === null ? null : extension.stream;
     this.note =
       extension !== null && extension.asksNote && group !== null ? group.table.note : null;
+    this.#metadata = extension?.metadata ?? NO_METADATA;
     this.#replies = replies;
     this.#group = group;
+  }
+
+  get metadata(): Metadata {
+    if (typeof this.#metadata === "string") {
+      this.#metadata = decodeMetadata(this.#metadata);
+    }
+    if (this.#metadata === null) {
+      const code: RequestRejectionCode = "DT_RPC_BAD_REQUEST";
+      throw new ServiceError(Status.invalid, code, "the metadata is malformed or exceeds 8 KiB");
+    }
+    return this.#metadata;
   }
 
   get commandName(): string | null {
@@ -115,7 +136,7 @@ export class IncomingRequest implements api.IncomingRequest {
   }
 
   reject(given: unknown): void {
-    const error = this.#asStop(given);
+    const error = ERROR_RESPONSES.get(given as object)?.(this) ?? this.#asStop(given);
     if (!(error instanceof ServiceError)) {
       this.report(error);
     }

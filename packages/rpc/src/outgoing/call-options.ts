@@ -1,6 +1,7 @@
 import { is } from "@dt/codec/internal";
 import { checker, checkSpelling } from "../util/option-check.ts";
 import type { CallParent } from "./call-parent.ts";
+import type { Metadata } from "../wire/metadata.ts";
 
 /** Options of one method call. */
 export interface MethodCallOptions {
@@ -22,6 +23,11 @@ export interface MethodCallOptions {
    * Applies to clients and pools. Default: the option of `createClient`.
    */
   readonly waitForConnection?: boolean;
+  /**
+   * Strings for the handler and the server's interceptors, of up to 8 KiB as JSON. They are not logged, and a `parent` does not pass
+   * them on. A peer that does not support them fails the call with DT_RPC_NO_METADATA. Default: none.
+   */
+  readonly metadata?: Metadata | undefined;
 }
 
 export const NO_OPTIONS: MethodCallOptions = Object.freeze({});

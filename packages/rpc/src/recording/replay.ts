@@ -10,6 +10,7 @@ import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { RpcClient } from "../client.ts";
 import type { RpcError } from "../errors.ts";
 import type { RecordedFrame } from "./recorded-frame.ts";
+import { sending } from "../outgoing/call-parent.ts";
 
 /** Options of `replayRecording`. */
 export interface ReplayOptions {
@@ -211,7 +212,15 @@ class Replay {
     this.#inFlight++;
     const expected = this.#script.responses.get(keyOf(record))?.shift() ?? null;
     const completion = new ReplayedCall((response) => this.#end(record, expected, response));
-    client.start(command, groupId, timeoutMs, encodeBytes, body, completion);
+    client.start(
+      command,
+      groupId,
+      timeoutMs,
+      encodeBytes,
+      body,
+      completion,
+      sending(record.metadata),
+    );
   }
 
   /** The outcome is an error if the call failed locally. */

@@ -8,6 +8,7 @@ import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame
 import { checker } from "../util/option-check.ts";
 import type { Connection, RequestContext } from "../api.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";
+import { NO_METADATA } from "../wire/metadata.ts";
 
 /** The destination of a recording. */
 export interface RecordingSink {
@@ -22,6 +23,8 @@ export interface TrafficRecorderOptions {
    * The most bytes that wait to be written. Further records are dropped and counted. At least 64 KiB. Default: 16 MiB.
    */
   readonly maxBufferBytes?: number;
+  /** Also records the metadata of requests, which may contain tokens. A replay then sends it. Default: false. */
+  readonly recordMetadata?: boolean;
 }
 
 /** The progress of a recording. */
@@ -49,6 +52,7 @@ const MAX_CODE_BYTES = 0xffff - 3;
 export class TrafficRecorder implements RequestInterceptor {
   readonly #sink: RecordingSink;
   readonly #maxBufferBytes: number;
+  readonly #recordsMetadata: boolean;
   readonly #originMs: number = performance.now();
   readonly #connections = new WeakMap<Connection, number>();
   #lastConnection: Connection | null = null;
@@ -89,7 +93,8 @@ export class TrafficRecorder implements RequestInterceptor {
     );
     this.#sink = sink;
     this.#maxBufferBytes = maxBufferBytes;
-    writeRecordingHeader(this.#waiting, Date.now());
+    this.#recordsMetadata = options.recordMetadata === true;
+    writeRecordingHeader(this.#waiting, Date.now(), this.#recordsMetadata);
     this.#pump();
   }
 
@@ -107,7 +112,11 @@ export class TrafficRecorder implements RequestInterceptor {
     const kind = request.isOneWay ? Kind.oneWay : Kind.request;
     const { deadlineMs } = request;
     const leftMs = deadlineMs === 0 ? 0 : Math.max(0.001, deadlineMs - startedMs);
-    this.#record(context, kind, remainingMicros(leftMs), startedMs, "", body, start, end);
+    const json =
+      this.#recordsMetadata && request.metadata !== NO_METADATA
+        ? JSON.stringify(request.metadata)
+        : "";
+    this.#record(context, kind, remainingMicros(leftMs), startedMs, json, body, start, end);
   }
 
   onReply(context: RequestContext): void {

@@ -7,6 +7,7 @@ import type { MessageCodec } from "@dt/codec";
 import type { CommandTable } from "../api.ts";
 import type { ServiceDefinition } from "./service-definition.ts";
 import type { ServiceImplementation } from "./service-implementation.ts";
+import { withValidation } from "./json-service.ts";
 
 /** Options of `addService`. */
 export interface ServiceOptions<D extends ServiceDefinition> {
@@ -48,7 +49,10 @@ export function addService<D extends ServiceDefinition>(
       const { requestStream, responseStream } = method;
       const requestType = method.requestType as MessageCodec<unknown>;
       const responseType = method.responseType as MessageCodec<unknown>;
-      const call = (functions[key] as AnyImplementation).bind(implementation);
+      const call = withValidation(
+        method,
+        (functions[key] as AnyImplementation).bind(implementation),
+      );
       const handler =
         requestStream || responseStream
           ? streamHandler({

@@ -3,7 +3,7 @@ import { argumentError } from "../outgoing/call-arguments.ts";
 import { RAW } from "./typed-message.ts";
 import { callUnary } from "./unary-call.ts";
 import type { RequestOptions } from "../api.ts";
-import type { Channel } from "./channel.ts";
+import { withMetadata, type Channel } from "./channel.ts";
 import {
   PromiseCall,
   type CallCompletion,
@@ -72,6 +72,11 @@ export abstract class Caller {
       responseType: RAW,
       responseStream: false,
     };
-    return (await callUnary(method, this as unknown as Channel, bytes, options)) as Buffer;
+    return (await callUnary(
+      method,
+      this as unknown as Channel,
+      bytes,
+      withMetadata(options),
+    )) as Buffer;
   }
 }

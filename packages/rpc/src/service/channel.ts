@@ -3,6 +3,7 @@ import { RpcError, noConnection } from "../errors.ts";
 import { ServiceContext } from "./service-context.ts";
 import type { Connection } from "../api.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
+import { mergeMetadata, type Metadata } from "../wire/metadata.ts";
 
 /**
  * The target of typed calls: a connection, or an object such as an RpcClient whose `connection` is read for each call.
@@ -17,6 +18,19 @@ export function connectionOf(channel: Channel): Connection {
     throw new RpcError(noConnection(isClosed, "any peer of the channel"));
   }
   return connection;
+}
+
+/** Copies the metadata, because the call may be sent later. A context that is passed as the options does not pass on its own. */
+export function withMetadata(options: MethodCallOptions, defaults?: Metadata): MethodCallOptions {
+  if (defaults === undefined && options.metadata === undefined) {
+    return options;
+  }
+  const { timeoutMs, signal, parent, waitForConnection } = options;
+  const metadata = mergeMetadata(
+    defaults,
+    options instanceof ServiceContext ? undefined : options.metadata,
+  );
+  return { timeoutMs, signal, parent, waitForConnection, metadata } as MethodCallOptions;
 }
 
 /** Receives the outcome of a call, so that a pool can avoid a server that is not serving. */

@@ -9,7 +9,7 @@ const METHODS: Rule = (methods, name, problems) => {
 };
 
 /** A service definition as ts-proto generates it. */
-const DEFINITION = is.shape({ fullName: is.string, methods: METHODS });
+export const DEFINITION: Rule = is.shape({ fullName: is.string, methods: METHODS });
 
 const ADD_SERVICE = {
   table: is.shape({ on: is.func }),

@@ -7,14 +7,16 @@ import { callUnary, type CalledMethod } from "./unary-call.ts";
 import type { MessageCodec } from "@dt/codec";
 import { NO_OPTIONS, checkCallOptions, type MethodCallOptions } from "../outgoing/call-options.ts";
 import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
-import type { Channel } from "./channel.ts";
+import { withMetadata, type Channel } from "./channel.ts";
 import type {
   MethodDefinition,
   MethodKey,
-  RequestOf,
+  InputOf,
   ResponseOf,
   ServiceDefinition,
 } from "./service-definition.ts";
+import { mergeMetadata, type Metadata } from "../wire/metadata.ts";
+import { failAtCaller } from "../errors.ts";
 
 /** Options of `createClient`. */
 export interface CreateClientOptions<D extends ServiceDefinition> {
@@ -24,6 +26,8 @@ export interface CreateClientOptions<D extends ServiceDefinition> {
   readonly timeoutMs?: number;
   /** Whether calls wait for a connection, within their timeout. Default: false. */
   readonly waitForConnection?: boolean;
+  /** The metadata of every call. A call can add or override names. Default: none. */
+  readonly metadata?: Metadata | undefined;
   /** Must match the `commands` passed to `addService`. */
   readonly commands?: MethodCommands<D>;
 }
@@ -42,11 +46,11 @@ export type Responses<T> = AsyncIterableIterator<T, undefined> & AsyncDisposable
  */
 export type MethodCall<M extends MethodDefinition> = M["requestStream"] extends true
   ? M["responseStream"] extends true
-    ? (requests: Many<RequestOf<M>>, options?: MethodCallOptions) => Responses<ResponseOf<M>>
-    : (requests: Many<RequestOf<M>>, options?: MethodCallOptions) => Promise<ResponseOf<M>>
+    ? (requests: Many<InputOf<M>>, options?: MethodCallOptions) => Responses<ResponseOf<M>>
+    : (requests: Many<InputOf<M>>, options?: MethodCallOptions) => Promise<ResponseOf<M>>
   : M["responseStream"] extends true
-    ? (request: RequestOf<M>, options?: MethodCallOptions) => Responses<ResponseOf<M>>
-    : (request: RequestOf<M>, options?: MethodCallOptions) => Promise<ResponseOf<M>>;
+    ? (request: InputOf<M>, options?: MethodCallOptions) => Responses<ResponseOf<M>>
+    : (request: InputOf<M>, options?: MethodCallOptions) => Promise<ResponseOf<M>>;
 
 /** A typed client, with one function for each method of a service. */
 export type ServiceClient<D extends ServiceDefinition> = {
@@ -77,6 +81,7 @@ export function createClient<D extends ServiceDefinition>(
         groupId,
         timeoutMs,
         waitForConnection: waits,
+        metadata: options.metadata && mergeMetadata(options.metadata, undefined),
         requestType: method.requestType as MessageCodec<unknown>,
         requestStream: method.requestStream,
         responseType: method.responseType as MessageCodec<unknown>,
@@ -95,13 +100,14 @@ function callerOf(channel: Channel, method: CalledMethod): Caller {
       try {
         return openResponses(channel, method, input, options);
       } catch (error) {
-        return failedResponses(error);
+        return failedResponses(error, method);
       }
     };
   }
   if (method.requestStream) {
-    return async (input, options = NO_OPTIONS) => {
-      checkCallOptions(options);
+    const send = async (input: unknown, given: MethodCallOptions): Promise<unknown> => {
+      checkCallOptions(given);
+      const options = withMetadata(given, method.metadata);
       const { timeoutMs = method.timeoutMs, waitForConnection: waits } = options;
       const left = hasToWait(channel, waits ?? method.waitForConnection)
         ? await waitForConnection(channel, timeoutMs, options)
@@ -111,6 +117,8 @@ function callerOf(channel: Channel, method: CalledMethod): Caller {
       call.start(input);
       return response;
     };
+    return (input, options = NO_OPTIONS) =>
+      send(input, options).catch((error: unknown) => failAtCaller(error, method.name));
   }
   return (input, options = NO_OPTIONS) => {
     try {
@@ -118,7 +126,7 @@ function callerOf(channel: Channel, method: CalledMethod): Caller {
     } catch (error) {
       return Promise.reject(error);
     }
-    return callUnary(method, channel, input, options);
+    return callUnary(method, channel, input, withMetadata(options, method.metadata));
   };
 }
 
@@ -126,9 +134,10 @@ function openResponses(
   channel: Channel,
   method: CalledMethod,
   input: unknown,
-  options: MethodCallOptions,
+  passed: MethodCallOptions,
 ): Responses<unknown> {
-  checkCallOptions(options);
+  checkCallOptions(passed);
+  const options = withMetadata(passed, method.metadata);
   const begin = (left: MethodCallOptions): Responses<unknown> => {
     const call = new StreamCall(method, channel, left);
     call.start(input);
@@ -142,13 +151,13 @@ function openResponses(
   const signal = given === undefined ? leaving.signal : AbortSignal.any([given, leaving.signal]);
   const responses = waitForConnection(channel, timeoutMs, { ...options, signal })
     .then(begin)
-    .catch(failedResponses);
+    .catch((error: unknown) => failedResponses(error, method));
   return new LateResponses(responses, () => leaving.abort());
 }
 
 /** A call that could not start reports its error when its responses are read. */
-function failedResponses(error: unknown): MessageQueue<unknown> {
-  const responses = new MessageQueue<unknown>(ignore, ignore);
+function failedResponses(error: unknown, { name }: CalledMethod): MessageQueue<unknown> {
+  const responses = new MessageQueue<unknown>(ignore, ignore, name);
   responses.fail(error);
   return responses;
 }

@@ -2,13 +2,16 @@ import { ignore } from "@dt/codec/internal";
 import { TypedMessage, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { Stream } from "../stream/stream.ts";
+import { RpcError } from "../errors.ts";
 
-/** The outcome of a pump. Unless it is stopped, exactly one of the two methods is called. */
+/** The outcome of a pump. Unless it is stopped, exactly one method is called. */
 export interface PumpEvents {
   /** Every message was sent. */
   onDrained(): void;
   /** The source threw, or yielded a message that cannot be sent. */
   onFailed(error: unknown): void;
+  /** Replaces `onFailed` for a message that exceeds the limit. */
+  onTooLarge?(error: RpcError, bytes: number, maxBytes: number): void;
 }
 
 /**
@@ -113,6 +116,14 @@ export class MessagePump {
       wasSent = this.#stream.send(encodeTyped, typed);
     } catch (error) {
       this.#leave();
+      if (
+        this.#events.onTooLarge &&
+        error instanceof RpcError &&
+        error.fault.code === "DT_RPC_TOO_LARGE"
+      ) {
+        this.#hasStopped = true;
+        this.#events.onTooLarge(error, error.fault.frameBytes, error.fault.maxFrameBytes);
+      }
       this.#fail(error);
       return;
     }

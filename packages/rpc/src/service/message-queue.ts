@@ -1,5 +1,7 @@
+import { failAtCaller } from "../errors.ts";
+
 interface Reader<T> {
-  resolve(result: IteratorResult<T, undefined>): void;
+  resolve(result: IteratorResult<T, undefined> | Promise<never>): void;
   reject(error: unknown): void;
 }
 
@@ -10,6 +12,8 @@ interface Reader<T> {
 export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
   readonly #onTaken: (byteCount: number) => void;
   readonly #onReturn: () => void;
+  /** The method whose responses these are. */
+  readonly #method: string | null;
   #messages: T[] = [];
   #byteCounts: number[] = [];
   #first = 0;
@@ -18,7 +22,12 @@ export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
   #error: unknown = null;
 
   /** `onTaken` is called for each message that the reader takes, and `onReturn` if the reader stops early. */
-  constructor(onTaken: (byteCount: number) => void, onReturn: () => void) {
+  constructor(
+    onTaken: (byteCount: number) => void,
+    onReturn: () => void,
+    method: string | null = null,
+  ) {
+    this.#method = method;
     this.#onTaken = onTaken;
     this.#onReturn = onReturn;
   }
@@ -58,7 +67,11 @@ export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
       this.#error = error;
       return;
     }
-    reader.reject(error);
+    if (this.#method === null) {
+      reader.reject(error);
+    } else {
+      reader.resolve(failAtCaller(error, this.#method));
+    }
     for (const other of others) {
       other.resolve({ value: undefined, done: true });
     }
@@ -87,7 +100,7 @@ export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
     if (this.#error !== null) {
       const error = this.#error;
       this.#error = null;
-      return Promise.reject(error);
+      return failAtCaller(error, this.#method);
     }
     if (this.#hasEnded) {
       return Promise.resolve({ value: undefined, done: true });

@@ -9,6 +9,8 @@ import type { Handler, IncomingRequest } from "../api.ts";
 import type { RpcError } from "../errors.ts";
 import type { AcceptedStream } from "../stream/accepted-stream.ts";
 import type { StreamConsumer, StreamWindow } from "../stream/stream.ts";
+import { Status } from "../wire/status.ts";
+import { ServiceError } from "./service-error.ts";
 
 /** A method that streams in at least one direction, with its types erased. */
 export interface StreamMethod {
@@ -87,6 +89,11 @@ class ServedStream implements StreamConsumer {
       this.#pump = new MessagePump(source, accepted.stream, this.#method.responseType, {
         onDrained: () => this.#succeed(),
         onFailed: (error) => this.#fail(error),
+        onTooLarge: (error, bytes, maxBytes) => {
+          const message = `a stream message has ${bytes} bytes, and the limit is ${maxBytes}; see the caller's streamWindowBytes and maxFrameBytes`;
+          this.#context.request.report(error);
+          this.#fail(new ServiceError(Status.internal, "DT_RPC_HANDLER_FAILED", message));
+        },
       });
     } catch (error) {
       this.#fail(error);

@@ -4,6 +4,7 @@ import { withoutStack, type RpcError } from "../errors.ts";
 import type { CallParent } from "../outgoing/call-parent.ts";
 import type { Connection, IncomingRequest } from "../api.ts";
 import type { CancelTarget } from "../stream/accepted-stream.ts";
+import type { Metadata } from "../wire/metadata.ts";
 
 /**
  * The context of one call, passed to a method's implementation. As the `parent` of other calls, it
@@ -36,6 +37,11 @@ export class ServiceContext implements CallParent, CancelTarget, DeadlineEntry {
   /** The caller's deadline on this process's performance.now() clock, or 0 for none. */
   get deadlineMs(): number {
     return this.request.deadlineMs;
+  }
+
+  /** See `IncomingRequest.metadata`. */
+  get metadata(): Metadata {
+    return this.request.metadata;
   }
 
   get traceparent(): string | null {

@@ -1,3 +1,5 @@
+import type { StandardSchema } from "@dt/codec/internal";
+
 /** A MessageCodec of @dt/codec for any message type. */
 interface AnyMessageCodec {
   encode(message: never): { finish(): Uint8Array };
@@ -14,7 +16,7 @@ export interface MethodDefinition {
   readonly responseStream: boolean;
 }
 
-/** A service of a .proto file. The keys of `methods` are the TypeScript method names. */
+/** A service of a .proto file, or from `jsonService`. The keys of `methods` are the TypeScript method names. */
 export interface ServiceDefinition {
   readonly name: string;
   /** The name with its package, such as "examples.chat.Chat". */
@@ -26,6 +28,13 @@ type MessageOf<Codec> = Codec extends { decode(...input: never): infer T } ? T :
 
 /** The request message type of a method. */
 export type RequestOf<M extends MethodDefinition> = MessageOf<M["requestType"]>;
+/** What a caller sends. It differs from the request if a schema has defaults or transforms. */
+export type InputOf<M extends MethodDefinition> = M["requestType"] extends {
+  readonly jsonSchema: StandardSchema | null;
+  encode(message: infer Input): unknown;
+}
+  ? Input
+  : RequestOf<M>;
 /** The response message type of a method. */
 export type ResponseOf<M extends MethodDefinition> = MessageOf<M["responseType"]>;
 

@@ -1,5 +1,5 @@
 import { ignore, messageOf } from "@dt/codec/internal";
-import { withMethod, withoutStack, type RpcError } from "../errors.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
 import { CallSignals, connectionOf, POOLED, type CallHealth, type Channel } from "./channel.ts";
 import { deadlineOf, mayMove, timeUntil, triesOf } from "./failover.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
@@ -17,6 +17,7 @@ import type { Connection } from "../api.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "../stream/stream.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 import type { CalledMethod } from "./unary-call.ts";
+import { sending } from "../outgoing/call-parent.ts";
 
 const NO_MESSAGES: StreamWindow = { messages: 0, bytes: 0 };
 
@@ -60,6 +61,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     this.responses = new MessageQueue(
       (byteCount) => this.#stream?.consumed(1, byteCount),
       () => this.#leave(null),
+      method.name,
     );
     this.#signals = new CallSignals(options, (reason) => this.#leave(reason));
     this.#signals.check();
@@ -90,7 +92,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
       responseStream ? connection.streamWindow : NO_MESSAGES,
       this,
       this,
-      this.#options.parent ?? null,
+      sending(this.#options.metadata, this.#options.parent),
     );
     // `onFail` has been called, and may have opened another stream.
     if (stream === null) {
@@ -175,8 +177,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     this.#resolve(response);
   }
 
-  onFail(given: RpcError): void {
-    const error = withMethod(given, this.#method.name);
+  onFail(error: RpcError): void {
     // A stream can reach its deadline on a healthy server.
     if (error.code !== "DT_RPC_TIMEOUT") {
       this.#health?.onFail(error);

@@ -21,13 +21,15 @@ export const RAW: MessageCodec<unknown> = {
 /** Sends a string as UTF-8. Calls write and `read` it in the connection's buffers, without a copy. */
 export class TextCodec implements MessageCodec<unknown> {
   readonly read: Decode<unknown>;
+  readonly toText: (message: unknown) => string;
 
-  constructor(read: Decode<unknown>) {
+  constructor(read: Decode<unknown>, toText: (message: unknown) => string = String) {
+    this.toText = toText;
     this.read = read;
   }
 
   encode(text: unknown): { finish(): Uint8Array } {
-    return RAW.encode(Buffer.from(String(text)));
+    return RAW.encode(Buffer.from(this.toText(text)));
   }
 
   decode(bytes: Uint8Array): unknown {
@@ -37,7 +39,7 @@ export class TextCodec implements MessageCodec<unknown> {
 
 export function encodeTyped(writer: ByteWriter, { codec, message }: TypedMessage): void {
   if (codec instanceof TextCodec) {
-    writer.utf8(String(message));
+    writer.utf8(codec.toText(message));
   } else {
     encodeMessage(writer, codec, message);
   }

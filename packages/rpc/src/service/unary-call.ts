@@ -9,8 +9,11 @@ import {
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
-import { withMethod, type RpcError } from "../errors.ts";
+import { failAtCaller, ofMethod, type RpcError } from "../errors.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
+import type { Metadata } from "../wire/metadata.ts";
+import { sending } from "../outgoing/call-parent.ts";
+import type { Connection } from "../api.ts";
 
 /** The description of a method for callers, with its types erased. */
 export interface CalledMethod {
@@ -20,6 +23,7 @@ export interface CalledMethod {
   readonly groupId: number;
   readonly timeoutMs: number;
   readonly waitForConnection: boolean;
+  readonly metadata?: Metadata | undefined;
   readonly requestType: MessageCodec<unknown>;
   readonly requestStream: boolean;
   readonly responseType: MessageCodec<unknown>;
@@ -37,13 +41,13 @@ export function callUnary(
   const timeoutMs = options.timeoutMs ?? method.timeoutMs;
   const waits = options.waitForConnection ?? method.waitForConnection;
   if (hasToWait(channel, waits)) {
-    return waitForConnection(channel, timeoutMs, options).then((left) =>
-      callUnary(method, channel, request, left, tries),
+    return waitForConnection(channel, timeoutMs, options).then(
+      (left) => callUnary(method, channel, request, left, tries),
+      (error: unknown) => failAtCaller(error, method.name),
     );
   }
   return new Promise((resolve, reject) => {
-    const connection = connectionOf(channel);
-    const health = POOLED.get(connection);
+    let connection: Connection;
     const triesLeft = (tries ?? triesOf(channel)) - 1;
     const deadlineMs = triesLeft > 0 || waits ? deadlineOf(timeoutMs) : 0;
     let call = 0;
@@ -51,7 +55,13 @@ export function callUnary(
     const signals = hasSignals
       ? new CallSignals(options, (reason) => connection.cancel(call, reason))
       : null;
-    signals?.check();
+    try {
+      connection = connectionOf(channel);
+      signals?.check();
+    } catch (error) {
+      throw ofMethod(error, method.name);
+    }
+    const health = POOLED.get(connection);
     const completion: CallCompletion = {
       commandName: method.name,
       onReply(body, start, end) {
@@ -74,10 +84,12 @@ export function callUnary(
           mayAwaitSuccessor(channel, connection, error, triesLeft) &&
           mayMove(error, deadlineMs)
         ) {
-          const rejection = withMethod(error, method.name);
-          resolve(waitForSuccessor(channel, rejection, deadlineMs, options).then(retry));
+          const fail = (failure: unknown): Promise<never> => failAtCaller(failure, method.name);
+          resolve(waitForSuccessor(channel, error, deadlineMs, options).then(retry, fail));
+        } else if (method.name === null) {
+          reject(error);
         } else {
-          reject(withMethod(error, method.name));
+          resolve(failAtCaller(error, method.name));
         }
       },
     };
@@ -89,7 +101,7 @@ export function callUnary(
       encodeTyped,
       new TypedMessage(method.requestType, request),
       completion,
-      options.parent ?? null,
+      sending(options.metadata, options.parent),
     );
   });
 }

@@ -4,6 +4,8 @@ export const Capability = {
   groups: "groups",
   /** Requests may open streams and be cancelled. */
   streams: "streams",
+  /** Requests may carry metadata. */
+  metadata: "call-metadata",
   /** Bodies may be compressed with zstd or gzip. Announced only if compression is enabled. */
   zstd: "compression:zstd",
   gzip: "compression:gzip",
@@ -12,4 +14,8 @@ export const Capability = {
 } as const;
 
 /** Always announced. The application's capabilities follow these. */
-export const BUILT_IN_CAPABILITIES: readonly string[] = [Capability.groups, Capability.streams];
+export const BUILT_IN_CAPABILITIES: readonly string[] = [
+  Capability.groups,
+  Capability.streams,
+  Capability.metadata,
+];

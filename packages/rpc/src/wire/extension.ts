@@ -10,8 +10,9 @@ import type { Encode } from "../outgoing/call-completion.ts";
  *   3 traceparent   request: 55 ASCII bytes, W3C Trace Context
  *   4 stream        request: opens a stream; u32 messages and u32 bytes of the opener's window
  *   5 note          request: empty, asks for a note; ok response: bytes defined by the command
+ *   6 metadata      request: a JSON object of strings
  */
-const Tag = { code: 1, detail: 2, traceparent: 3, stream: 4, note: 5 } as const;
+const Tag = { code: 1, detail: 2, traceparent: 3, stream: 4, note: 5, metadata: 6 } as const;
 
 const BLOCK_HEADER_BYTES = 2;
 const FIELD_HEADER_BYTES = 3;
@@ -70,11 +71,23 @@ export class RequestExtension {
   readonly stream: StreamOpening | null;
   /** Asks for the note of the command table, if it has one. */
   readonly asksNote: boolean;
+  /** JSON. Private, so that it is not logged with this object. */
+  readonly #metadata: string | null;
 
-  constructor(traceparent: string | null, stream: StreamOpening | null, asksNote: boolean = false) {
+  constructor(
+    traceparent: string | null,
+    stream: StreamOpening | null,
+    asksNote: boolean = false,
+    metadata: string | null = null,
+  ) {
     this.traceparent = traceparent;
     this.stream = stream;
     this.asksNote = asksNote;
+    this.#metadata = metadata;
+  }
+
+  get metadata(): string | null {
+    return this.#metadata;
   }
 }
 
@@ -87,7 +100,7 @@ const STREAM_BYTES = 8;
 
 /** Omits a traceparent that is not 55 bytes long. */
 export function writeRequestExtension(writer: ByteWriter, extension: RequestExtension): void {
-  const { traceparent, stream, asksNote } = extension;
+  const { traceparent, stream, asksNote, metadata } = extension;
   const blockStart = writer.pos;
   writer.u16(0);
   if (traceparent !== null) {
@@ -105,6 +118,11 @@ export function writeRequestExtension(writer: ByteWriter, extension: RequestExte
     writer.u16(STREAM_BYTES);
     writer.u32(stream.messages);
     writer.u32(stream.bytes);
+  }
+  if (metadata) {
+    writer.u8(Tag.metadata);
+    writer.u16(utf8Length(metadata));
+    writer.utf8(metadata);
   }
   if (asksNote) {
     writer.u8(Tag.note);
@@ -125,6 +143,7 @@ export function readRequestExtension(
   let traceparent: string | null = null;
   let stream: StreamOpening | null = null;
   let asksNote = false;
+  let metadata: string | null = null;
   let pos = at + BLOCK_HEADER_BYTES;
   while (pos + FIELD_HEADER_BYTES <= after) {
     const tag = buf.readUInt8(pos);
@@ -139,11 +158,13 @@ export function readRequestExtension(
       stream = { messages: buf.readUInt32BE(start), bytes: buf.readUInt32BE(start + 4) };
     } else if (tag === Tag.note) {
       asksNote = true;
+    } else if (tag === Tag.metadata) {
+      metadata = buf.toString("utf8", start, pos);
     }
   }
-  return traceparent === null && stream === null && !asksNote
+  return traceparent === null && stream === null && !asksNote && metadata === null
     ? null
-    : new RequestExtension(traceparent, stream, asksNote);
+    : new RequestExtension(traceparent, stream, asksNote, metadata);
 }
 
 /** Writes the block of a successful response with a note. Throws a RangeError if the note reaches 64 KiB. */

@@ -5,7 +5,7 @@ export type ResponseCode = RequestRejectionCode | ConnectionRejectionCode;
 export type RequestRejectionCode =
   /** A compressed body is corrupt. Status: `invalid`. */
   | "DT_RPC_BAD_COMPRESSION"
-  /** The request cannot be decoded. Status: `invalid`. */
+  /** The request cannot be decoded, or its schema rejects it. Status: `invalid`. */
   | "DT_RPC_BAD_REQUEST"
   /** `authorize` denied the request. Status: `denied`. */
   | "DT_RPC_DENIED"
@@ -46,7 +46,7 @@ export type RequestRejectionCode =
   /** A unary method was called as a stream, or the reverse. Status: `invalid`. */
   | "DT_RPC_STREAM_KIND"
   /**
-   * A stream message cannot be decoded. The stream ends. The request may have been executed. Status:
+   * A stream message cannot be decoded, or its schema rejects it. The stream ends. The request may have been executed. Status:
    * `invalid`.
    */
   | "DT_RPC_STREAM_MESSAGE"

@@ -30,12 +30,14 @@ const NO_OPTIONS: CallOptions = {
   stale: undefined,
   shard: undefined,
   caller: undefined,
+  metadata: undefined,
 };
 const NO_WATCH_OPTIONS: WatchOptions = {
   timeoutMs: undefined,
   signal: undefined,
   shard: undefined,
   caller: undefined,
+  metadata: undefined,
 };
 const RULES = {
   timeoutMs: is.integer(1),
@@ -43,6 +45,8 @@ const RULES = {
   replica: is.boolean,
   stale: is.boolean,
   shard: is.integer(0),
+  // The connection checks it, without quoting a value.
+  metadata: () => true,
   caller: is.matching(
     `1 to ${MAX_CALLER_LENGTH} characters`,
     (caller: unknown) =>

@@ -1,4 +1,4 @@
-import type { LoginOptions } from "@dt/rpc";
+import type { LoginOptions, Metadata } from "@dt/rpc";
 
 /** The options of `connect`. To log in, pass `user` and `password`, or `token`, or `auth`. */
 export interface ConnectOptions extends LoginOptions {
@@ -26,10 +26,12 @@ export interface CallOptions {
   readonly shard?: number | undefined;
   /** The `caller` that the method sees instead of the client's login, with up to 256 characters. The client must be one of the server's `gateways`. */
   readonly caller?: string | undefined;
+  /** Strings for the method and the server's interceptors, such as a token or a tenant, of up to 8 KiB as JSON. Default: none. */
+  readonly metadata?: Metadata | undefined;
 }
 
 /** The options of a live read. */
-export interface WatchOptions extends Pick<CallOptions, "shard" | "caller"> {
+export interface WatchOptions extends Pick<CallOptions, "shard" | "caller" | "metadata"> {
   /** How long the live read may be without a leader, at its start or later, before it throws. Default: the client's timeout. */
   readonly timeoutMs?: number | undefined;
   /**

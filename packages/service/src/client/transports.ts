@@ -113,9 +113,9 @@ function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Trans
       send = client[name] as unknown as JsonCall;
       calls.set(command, send);
     }
-    const { timeoutMs: given, signal } = options;
-    const isPlain = given === undefined && signal === undefined;
-    return send(input, isPlain ? undefined : definedFields({ timeoutMs: given, signal }));
+    const { timeoutMs: given, signal, metadata } = options;
+    const isPlain = given === undefined && metadata === undefined && signal === undefined;
+    return send(input, isPlain ? undefined : definedFields({ timeoutMs: given, signal, metadata }));
   };
   return {
     describe: (_, options) =>
@@ -149,7 +149,7 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
     { kind, command },
     shard,
     input,
-    { timeoutMs, signal, replica = false, stale = false },
+    { timeoutMs, signal, metadata, replica = false, stale = false },
   ) => {
     const minSilenceMs = reportWaitMs(timeoutMs ?? raft.timeoutMs);
     if (kind === "write") {
@@ -157,6 +157,7 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
         session: true,
         timeoutMs,
         signal,
+        metadata,
         isEarlyRejection,
         slowCode: BLOCKED,
         minSilenceMs,
@@ -170,15 +171,16 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
       anyMember: replica || stale,
       timeoutMs,
       signal,
+      metadata,
       slowCode: BLOCKED,
       minSilenceMs,
     };
     return raft.call(command, groupId + shard, writeText, request, decodeValue, options);
   };
   return {
-    describe: (isFirst, { timeoutMs: given, signal } = {}) =>
+    describe: (isFirst, { timeoutMs: given, signal, metadata } = {}) =>
       whenCreated(given, (timeoutMs) => {
-        const options = { idempotent: true, anyMember: isFirst, timeoutMs, signal };
+        const options = { idempotent: true, anyMember: isFirst, timeoutMs, signal, metadata };
         return described(
           service,
           raft.call(describeCommand(service), groupId, encodeNothing, null, decodeValue, options),
@@ -194,10 +196,10 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
         return result;
       });
     },
-    async watch(command, shard, input, { timeoutMs = raft.timeoutMs, signal }) {
+    async watch(command, shard, input, { timeoutMs = raft.timeoutMs, signal, metadata }) {
       if (shard > 0 && !created.has(shard)) {
         await whenCreated(timeoutMs, (leftMs) => {
-          const options = { idempotent: true, timeoutMs: leftMs, signal };
+          const options = { idempotent: true, timeoutMs: leftMs, signal, metadata };
           return raft.call(
             describeCommand(service),
             groupId + shard,
@@ -213,6 +215,7 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
       const options = {
         timeoutMs,
         reopenMs: timeoutMs,
+        metadata,
         signal,
         minSilenceMs: reportWaitMs(Infinity),
       };

@@ -1,20 +1,20 @@
-import type { SchemaResult } from "@dt/codec/internal";
-import type { ServiceContext } from "@dt/rpc";
+import type { StandardSchema } from "@dt/codec/internal";
+import type { Metadata, ServiceContext } from "@dt/rpc";
 import type { SqliteDatabase } from "../sqlite/database.ts";
 import type { IfNotJson, Mistake } from "./mistakes.ts";
 
 /** A schema of any library that implements Standard Schema, such as zod, valibot or ArkType. */
-export interface Schema<Input = unknown, Output = Input> {
-  readonly "~standard": {
-    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
-    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
-  };
-}
+export type Schema<Input = unknown, Output = Input> = StandardSchema<Input, Output>;
 
 /** The last argument of a read. */
 export interface ReadContext {
   /** The caller's login as `kind:name`, such as `scram:alice` or `mtls:shop`. Without a login it is `anonymous:`. A gateway supplies its own value, and a timer has `timer:`. */
   readonly caller: string;
+  /**
+   * The `metadata` of the call, if it has any. It comes from the client, so verify it. It is not replicated: with `state`, a write
+   * that reads it fails with DT_SERVICE_UNSUPPORTED.
+   */
+  readonly metadata?: Metadata | undefined;
 }
 
 /** The last argument of a write. */

@@ -1,27 +1,17 @@
 // Hot path: per call. Bench: apps/bench service.
-import { ignore, isPromise, messageOf, pathOf, type SchemaResult } from "@dt/codec/internal";
-import { INPUT, MAX_MESSAGE_LENGTH, Rejection, VALUE } from "../errors.ts";
+import { decodeJson, encodeJson, rejectInput, validateInput } from "@dt/codec/internal";
+import { INPUT, Rejection, VALUE } from "../errors.ts";
 import type { Schema } from "./service.ts";
 
-const MAX_DEPTH = 100;
-const MAX_ISSUES = 10;
+export { decodeJson as decodeValue } from "@dt/codec/internal";
 
 /** Encodes an input or a result as JSON, and undefined as no text. Throws `code` for a value that JSON would change. */
-export function encodeValue(value: unknown, subject: string, code: string = VALUE): string {
-  const problem = value === undefined ? null : problemOf(value, 0);
-  if (problem !== null) {
-    if (isPromise(value)) {
-      // The call fails for the promise itself. Its rejection must not end the process.
-      value.then(ignore, ignore);
-    }
-    const message = `${subject}${problem.slice(-MAX_MESSAGE_LENGTH)}, which JSON cannot represent`;
-    throw new Rejection(code, message);
-  }
-  return JSON.stringify(value) ?? "";
-}
-
-export function decodeValue(body: Buffer, start: number, end: number): unknown {
-  return start === end ? undefined : JSON.parse(body.toString("utf8", start, end));
+export function encodeValue(
+  value: unknown,
+  subject: string,
+  code: typeof VALUE | typeof INPUT = VALUE,
+): string {
+  return encodeJson(value, subject, code === INPUT ? inputError : valueError);
 }
 
 /** Decodes and validates the input of a call. Returns a promise only if the schema does. Fails with DT_SERVICE_INPUT. */
@@ -31,67 +21,19 @@ export function readInput(
   start: number,
   end: number,
 ): unknown {
-  let result: SchemaResult<unknown> | Promise<SchemaResult<unknown>>;
+  let input: unknown;
   try {
-    result = schema["~standard"].validate(decodeValue(body, start, end));
-  } catch (error) {
-    return rejectInput(error);
+    input = decodeJson(body, start, end);
+  } catch (cause) {
+    rejectInput(cause, inputError);
   }
-  return isPromise(result) ? result.then(valueOf, rejectInput) : valueOf(result);
+  return validateInput(schema, input, inputError);
 }
 
-function rejectInput(cause: unknown): never {
-  throw new Rejection(INPUT, messageOf(cause).slice(0, MAX_MESSAGE_LENGTH), { cause });
+function inputError(message: string, options?: ErrorOptions): Rejection {
+  return new Rejection(INPUT, message, options);
 }
 
-function valueOf(result: SchemaResult<unknown>): unknown {
-  if (!result.issues) {
-    return result.value;
-  }
-  const issues = result.issues
-    .slice(0, MAX_ISSUES)
-    .map((issue) => `${["input", ...pathOf(issue)].map(String).join(".")}: ${issue.message}`);
-  throw new Rejection(INPUT, issues.join("; ").slice(0, MAX_MESSAGE_LENGTH));
-}
-
-/** Returns the path and the type of the first such value, or null. A property that is undefined counts as absent. */
-function problemOf(value: unknown, depth: number): string | null {
-  if (typeof value === "string" || typeof value === "boolean" || value === null) {
-    return null;
-  }
-  if (typeof value === "number") {
-    return Number.isFinite(value) ? null : ` is ${value}`;
-  }
-  if (typeof value !== "object") {
-    return ` has the type ${typeof value}`;
-  }
-  if (depth === MAX_DEPTH) {
-    return ` is a cycle or has more than ${MAX_DEPTH} levels`;
-  }
-  if (Array.isArray(value)) {
-    for (let at = 0; at < value.length; at++) {
-      const problem = problemOf(value[at], depth + 1);
-      if (problem !== null) {
-        return `[${at}]${problem}`;
-      }
-    }
-    return null;
-  }
-  const prototype = Object.getPrototypeOf(value) as object | null;
-  // The second test accepts the plain objects of another context, such as a test runner's.
-  if (
-    prototype !== Object.prototype &&
-    prototype !== null &&
-    Object.getPrototypeOf(prototype) !== null
-  ) {
-    return ` has the type ${prototype.constructor.name}`;
-  }
-  for (const key in value) {
-    const item = (value as Record<string, unknown>)[key];
-    const problem = item === undefined ? null : problemOf(item, depth + 1);
-    if (problem !== null) {
-      return `.${key}${problem}`;
-    }
-  }
-  return null;
+function valueError(message: string): Rejection {
+  return new Rejection(VALUE, message);
 }

@@ -1,9 +1,7 @@
 import { isDate, isMap, isSet } from "node:util/types";
 import { crc32 } from "node:zlib";
+import { classOf, problemOf } from "@dt/raft/internal";
 
-/** The classes that a snapshot restores, by name, so that those of another context count too. */
-const RESTORED =
-  /^(?:Object|Array|Map|Set|Date|Buffer|(?:Big)?(?:Int|Uint|Float)\d+(?:Clamped)?Array)$/u;
 /** Text and bytes count as one value per this length. */
 const VALUE_BYTES = 64;
 
@@ -69,24 +67,6 @@ export function inspectState(
     }
   }
   return { checksum, problem };
-}
-
-/** Why a snapshot would not restore this value, regardless of what it contains. Null if it would. */
-export function problemOf(value: unknown): string | null {
-  if (typeof value === "function" || typeof value === "symbol") {
-    return `it contains a ${typeof value}, which a snapshot cannot store`;
-  }
-  const type = typeof value === "object" && value !== null ? classOf(value) : "Object";
-  if (RESTORED.test(type)) {
-    return null;
-  }
-  const what = type === "" ? "an object without a prototype" : `an instance of ${type}`;
-  return `it contains ${what}, which a snapshot would restore as a plain object`;
-}
-
-function classOf(value: object): string {
-  const prototype = Object.getPrototypeOf(value) as { constructor?: { name?: string } } | null;
-  return prototype?.constructor?.name ?? "";
 }
 
 /** The entries of a collection from position `first` on. `keys` are those of a plain object. Skipping allocates nothing. */

@@ -5,19 +5,13 @@ import { MethodError, VALUE } from "../errors.ts";
 import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
 import type { Progress } from "../replica/progress.ts";
 import { inspectState } from "./inspect-state.ts";
-import { restoreValue } from "./restore-value.ts";
-import { StateCheck } from "./state-check.ts";
+import { restoreValue, snapshotOf, snapshotPauseOf, StateCheck } from "@dt/raft/internal";
 
 /** The number of values that are compared before and after a write that throws. */
 const CHECK_BUDGET = 2000;
 /** These checks take at most one part in this many of the time, after a burst of `CHECK_BURST_MS`. */
 const CHECK_SHARE = 200;
 const CHECK_BURST_MS = 20;
-/** A snapshot checks this many values at once. It checks the rest of a larger state between its chunks, while writes continue. */
-const SNAPSHOT_CHECK_BUDGET = 200_000;
-/** A state with more values may take so long to serialize that the members must wait for their leader, at most for `PAUSE_MS`. */
-const QUICK_VALUES = 50_000;
-const PAUSE_MS = 30_000;
 
 /** Keeps the state in memory, and reports a method or a state that breaks the rules for it. */
 export class MemoryBackend implements Backend {
@@ -46,10 +40,7 @@ export class MemoryBackend implements Backend {
   attach(progress: Progress): Storage {
     return {
       takeSnapshot: () => this.#takeSnapshot(progress),
-      snapshotPauseMs: () => {
-        const check = new StateCheck(this.state);
-        return check.step(QUICK_VALUES) !== null || check.isDone ? 0 : PAUSE_MS;
-      },
+      snapshotPauseMs: () => snapshotPauseOf(this.state),
       restoreSnapshot: async (chunks) => {
         const [saved, state] = this.#decode(await buffer(chunks));
         progress.load(saved);
@@ -134,29 +125,20 @@ export class MemoryBackend implements Backend {
   close(): void {}
 
   #takeSnapshot(progress: Progress): SnapshotSource {
-    const check = new StateCheck(this.state);
-    const checkMore = (budget: number): void => {
-      const problem = check.step(budget);
-      if (problem !== null) {
-        this.canSave = false;
-        const message = `cannot save the state of ${this.#service}, so its log is kept: ${problem}`;
-        throw new MethodError(VALUE, message);
-      }
+    const save = (): Buffer => {
+      // It stays false if `serialize` throws for a value that the check has not reached.
+      this.canSave = false;
+      const bytes = serialize([progress.save(), this.state]);
+      this.canSave = true;
+      return bytes;
     };
-    checkMore(SNAPSHOT_CHECK_BUDGET);
-    // It stays false if `serialize` throws for a value that the check has not reached.
-    this.canSave = false;
-    let rest = serialize([progress.save(), this.state]);
-    this.canSave = true;
-    return {
-      next(maxBytes) {
-        const chunk = rest.subarray(0, maxBytes);
-        rest = rest.subarray(maxBytes);
-        checkMore(chunk.length > 0 ? chunk.length / 2 : Infinity);
-        return chunk.length > 0 ? chunk : null;
-      },
-      close() {},
-    };
+    return snapshotOf(this.state, save, (problem) => {
+      this.canSave = false;
+      return new MethodError(
+        VALUE,
+        `cannot save the state of ${this.#service}, so its log is kept: ${problem}`,
+      );
+    });
   }
 
   #decode(snapshot: Buffer): [progress: string, state: object] {

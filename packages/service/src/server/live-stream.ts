@@ -4,18 +4,21 @@ import {
   type AcceptedStream,
   type ByteWriter,
   type IncomingRequest,
+  type Metadata,
   ServiceError,
   Status,
   type StreamConsumer,
 } from "@dt/rpc";
 import type { LiveReads, Subscriber } from "../shard/live-reads.ts";
 import type { Route } from "../shard/shard.ts";
+import { metadataOf } from "./caller.ts";
 
 const NO_MESSAGES = { messages: 0, bytes: 0 };
 
 /** Sends the results of a live read on the stream that its request opens. While the client is slow, only the newest one waits. */
 export class LiveStream implements Subscriber, StreamConsumer {
   readonly caller: string;
+  readonly metadata: Metadata | undefined;
   digest = "";
   readonly #request: IncomingRequest;
   #accepted: AcceptedStream | null = null;
@@ -26,6 +29,7 @@ export class LiveStream implements Subscriber, StreamConsumer {
   constructor(request: IncomingRequest, caller: string) {
     this.#request = request;
     this.caller = caller;
+    this.metadata = metadataOf(request);
   }
 
   start(live: LiveReads, route: Route, input: Buffer): void {

@@ -4,6 +4,7 @@ import {
   type ByteWriter,
   type CommandTable,
   type IncomingRequest,
+  type Metadata,
   type ServiceError,
   Status,
 } from "@dt/rpc";
@@ -14,7 +15,7 @@ import { failureOf } from "../replica/entries.ts";
 import type { LiveReads } from "../shard/live-reads.ts";
 import type { Call } from "../shard/shard-context.ts";
 import { type Shard, WRITE } from "../shard/shard.ts";
-import type { Gateways } from "./caller.ts";
+import { type Gateways, metadataOf } from "./caller.ts";
 import { LiveStream } from "./live-stream.ts";
 
 /**
@@ -63,10 +64,12 @@ export function addReplicaCommands(
 
 class RequestCall implements Call {
   readonly caller: string;
+  readonly metadata: Metadata | undefined;
   readonly #request: IncomingRequest;
 
   constructor(request: IncomingRequest, caller: string) {
     this.caller = caller;
+    this.metadata = metadataOf(request);
     this.#request = request;
   }
 

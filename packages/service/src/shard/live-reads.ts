@@ -4,6 +4,7 @@ import { ReadMode } from "../definition/description.ts";
 import { LIMIT, Rejection } from "../errors.ts";
 import type { ShardContext } from "./shard-context.ts";
 import type { Route, Shard } from "./shard.ts";
+import type { ReadContext } from "../definition/service.ts";
 
 const MAX_SUBSCRIBERS = 50_000;
 const MAX_QUERIES = 10_000;
@@ -17,8 +18,7 @@ const MAX_REST_MS = 1000;
 const SLICE_MS = 10;
 
 /** Receives the results of a live read. Neither method may throw or wait. */
-export interface Subscriber {
-  readonly caller: string;
+export interface Subscriber extends ReadContext {
   /** Identifies the last result. Only `LiveReads` uses it. */
   digest: string;
   send(result: Buffer): void;
@@ -31,7 +31,7 @@ interface Query {
   readonly route: Route;
   readonly input: Buffer;
   readonly subscribers: Set<Subscriber>;
-  /** The read has looked at its caller, so different callers cannot share a result. */
+  /** The read has looked at its caller or its metadata, so different callers cannot share a result. */
   usesCaller: boolean;
   isRunning: boolean;
 }
@@ -173,7 +173,9 @@ export class LiveReads {
     const subscribers = [...query.subscribers];
     query.isRunning = true;
     if (query.usesCaller || !(await this.#evaluate(query, subscribers, true))) {
-      const byCaller = Map.groupBy(subscribers, ({ caller }) => caller);
+      const byCaller = Map.groupBy(subscribers, ({ caller, metadata }) =>
+        JSON.stringify([caller, metadata]),
+      );
       await Promise.all(Array.from(byCaller.values(), (own) => this.#evaluate(query, own, false)));
     }
     query.isRunning = false;
@@ -193,11 +195,15 @@ export class LiveReads {
     subscribers: readonly Subscriber[],
     mayMixCallers: boolean,
   ): Promise<boolean> {
-    const { caller } = subscribers[0] as Subscriber;
+    const { caller, metadata } = subscribers[0] as Subscriber;
     const context = {
       get caller(): string {
         query.usesCaller = true;
         return caller;
+      },
+      get metadata(): ReadContext["metadata"] {
+        query.usesCaller = true;
+        return metadata;
       },
     };
     const outcome = await this.#shard

@@ -14,8 +14,7 @@ export interface LiveCall {
 }
 
 /** A call that has reached a replica. Exactly one of `succeed` and `fail` is called, once. */
-export interface Call {
-  readonly caller: string;
+export interface Call extends ReadContext {
   readonly live?: LiveCall | undefined;
   /** The server has already responded, so the call's session would no longer cover an entry. */
   readonly isOver: boolean;

@@ -253,14 +253,14 @@ export class Shard {
       call.fail(this.#context.retry());
     } else if (replica.progress.hasEffects && this.#effects !== null) {
       const write = version.method.run as Write;
-      const { caller } = call;
+      const { caller, metadata } = call;
       this.#effects.write(
         version.name,
         (state, now) => {
           const { watchdog } = replica.runner;
           watchdog?.enter(version.name, key);
           try {
-            return write(state, input, { caller, now });
+            return write(state, input, metadata ? { caller, now, metadata } : { caller, now });
           } finally {
             // The effect writer logs a slow write.
             this.slowCalls.onReturned(key, watchdog?.leave() ?? 0);
@@ -283,12 +283,14 @@ export class Shard {
       return;
     }
     const run = method.run as Read;
+    const { caller, metadata, live } = call;
+    const context = live?.context ?? (metadata ? { caller, metadata } : { caller });
     let ms: number;
     let result: string | ServiceError;
     replica.runner.watchdog?.enter(name, key);
     try {
       result = replica.backend.read((state) =>
-        encodeValue(run(state, input, call.live?.context ?? { caller: call.caller }), "the result"),
+        encodeValue(run(state, input, context), "the result"),
       );
     } catch (error) {
       result = replica.runner.reject(error, name);

@@ -1,4 +1,4 @@
-import type { RpcError } from "@dt/rpc";
+import type { Metadata, RpcError } from "@dt/rpc";
 
 /** The node that responded to a call. */
 export interface Responder {
@@ -33,6 +33,8 @@ export interface CallOptions {
    * round-robin to the connected members. A member that could not serve such a call is avoided for five seconds.
    */
   readonly anyMember?: boolean | undefined;
+  /** Strings for the handler and the server's interceptors; see `MethodCallOptions.metadata` of `dt/rpc`. Default: none. */
+  readonly metadata?: Metadata | undefined;
   /**
    * Converts a service's coded rejection to the error that the call rejects with. The second
    * parameter is the call's argument. Default: the `RpcError` itself.

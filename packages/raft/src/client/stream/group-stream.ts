@@ -168,7 +168,12 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     this.#host.onOpened(attempt);
     const leftMs = Math.max(1, this.deadlineMs - performance.now());
     try {
-      attempt.open(this.route.groupId, request, Math.min(leftMs, PING_TIMEOUT_MS));
+      attempt.open(
+        this.route.groupId,
+        request,
+        Math.min(leftMs, PING_TIMEOUT_MS),
+        this.#options.metadata,
+      );
     } catch (error) {
       // For example, the requests are not iterable.
       this.#host.onClosed(attempt);

@@ -8,11 +8,13 @@ import {
   type RpcError,
   type Stream,
   type StreamConsumer,
+  type Metadata,
 } from "@dt/rpc";
 import { HANGING, type GroupRoute } from "../call/client-call.ts";
 import type { Link } from "../discovery/link.ts";
 import { ping } from "../discovery/ping.ts";
 import type { StreamMethod } from "./stream-method.ts";
+import { sending } from "@dt/rpc/internal";
 
 export interface AttemptOwner {
   readonly route: GroupRoute;
@@ -54,7 +56,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
   }
 
   /** `request` is a single request or an iterable of them. The node must show a sign of life within `responseMs`. */
-  open(groupId: number, request: unknown, responseMs: number): void {
+  open(groupId: number, request: unknown, responseMs: number, metadata?: Metadata): void {
     const { command, encode, requestType } = this.#method;
     const { streams, streamWindow } = this.connection;
     const source = requestType === null ? null : sourceOf(request as AsyncIterable<unknown>);
@@ -67,6 +69,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
       streamWindow,
       this,
       this,
+      sending(metadata),
     );
     this.#stream = stream;
     if (stream === null) {

@@ -1,6 +1,7 @@
 import type {
   Decode,
   Encode,
+  Metadata,
   MethodDefinition,
   MethodKey,
   RequestOf,
@@ -19,6 +20,8 @@ export interface StreamOptions {
   readonly signal?: AbortSignal | undefined;
   /** Allows any member to serve the stream, not only the leader. See `CallOptions.anyMember` for the choice. */
   readonly anyMember?: boolean | undefined;
+  /** Strings for the handler and the server's interceptors; see `MethodCallOptions.metadata` of `dt/rpc`. Default: none. */
+  readonly metadata?: Metadata | undefined;
   /** See `CallOptions.minSilenceMs`. @internal */
   readonly minSilenceMs?: number | undefined;
   /** Converts the coded rejection that ends the stream to the error that iteration throws. Default: the `RpcError`. */

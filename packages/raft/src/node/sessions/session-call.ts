@@ -8,19 +8,19 @@ export class SessionCall {
   readonly id: SessionCallId;
   /** The stage that received the call. Proposals to another group or node do not belong to it. */
   readonly stage: object;
-  readonly #hasResponded: () => boolean;
+  readonly hasResponded: () => boolean;
   hasEntry = false;
   isApplied = false;
 
   constructor(id: SessionCallId, stage: object, hasResponded: () => boolean) {
     this.id = id;
     this.stage = stage;
-    this.#hasResponded = hasResponded;
+    this.hasResponded = hasResponded;
   }
 
   /** If true, further proposals from the handler are outside the session. */
   get isOver(): boolean {
-    return this.isApplied || this.#hasResponded();
+    return this.isApplied || this.hasResponded();
   }
 }
 
@@ -60,6 +60,12 @@ export function handleCall(call: SessionCall, handler: () => void): void {
 export function presentCall(stage: object): SessionCall | null {
   const call = present.getStore();
   return call === undefined || call.stage !== stage || call.isOver ? null : call;
+}
+
+/** Whether the current call has proposed its entry, and has no response yet. */
+export function hasSessionEntry(): boolean {
+  const call = present.getStore();
+  return call !== undefined && call.hasEntry && !call.hasResponded();
 }
 
 /** Runs shared work outside any session call, whichever handler triggered it. */

@@ -56,6 +56,7 @@ import { FRAME_OVERHEAD_BYTES } from "../server-check.ts";
 import { randomInt } from "node:crypto";
 import type { Clock } from "@dt/fiber";
 import { QuiescentGroups } from "../../node/quiesce/quiescent-groups.ts";
+import { GroupCommands } from "../../node/promises/handler-writes.ts";
 
 /** No group has this id. An empty set would request the status of all groups. */
 const NO_GROUPS: ReadonlySet<number> = new Set([0]);
@@ -141,7 +142,7 @@ export class RpcTransport implements RaftTransport {
   commands(groupId: number): CommandTable {
     let table = this.#tables.get(groupId);
     if (table === undefined) {
-      table = new CommandTable();
+      table = new GroupCommands();
       this.#tables.set(groupId, table);
     }
     return table;

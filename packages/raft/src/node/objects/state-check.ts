@@ -1,6 +1,9 @@
 import { isDate, isMap, isSet } from "node:util/types";
 import { deserialize, serialize } from "node:v8";
-import { problemOf } from "./inspect-state.ts";
+
+/** The classes that a snapshot restores, by name, so that those of another context count too. */
+const RESTORED =
+  /^(?:Object|Array|Map|Set|Date|Buffer|(?:Big)?(?:Int|Uint|Float)\d+(?:Clamped)?Array)$/u;
 
 /** `v8.serialize` accepts more levels than `v8.deserialize`, which manages about 1,800 on the default stack. A deeper state than this is tried. */
 const SAFE_DEPTH = 1000;
@@ -80,4 +83,22 @@ function isRestorable(state: object): boolean {
   } catch {
     return false;
   }
+}
+
+/** Why a snapshot would not restore this value, regardless of what it contains. Null if it would. */
+export function problemOf(value: unknown): string | null {
+  if (typeof value === "function" || typeof value === "symbol") {
+    return `it contains a ${typeof value}, which a snapshot cannot store`;
+  }
+  const type = typeof value === "object" && value !== null ? classOf(value) : "Object";
+  if (RESTORED.test(type)) {
+    return null;
+  }
+  const what = type === "" ? "an object without a prototype" : `an instance of ${type}`;
+  return `it contains ${what}, which a snapshot would restore as a plain object`;
+}
+
+export function classOf(value: object): string {
+  const prototype = Object.getPrototypeOf(value) as { constructor?: { name?: string } } | null;
+  return prototype?.constructor?.name ?? "";
 }

@@ -1,0 +1,130 @@
+import { buffer } from "node:stream/consumers";
+import { serialize } from "node:v8";
+import { crc32 } from "node:zlib";
+import { decodeJson, encodeJson, is } from "@dt/codec/internal";
+import { checker, RaftError } from "../../errors.ts";
+import type { ReadBarrierOptions } from "../promises/group-promises.ts";
+import { GROUP_OF_MACHINE, type RaftGroup } from "../raft-group.ts";
+import type { StateMachine } from "../state-machine.ts";
+import { snapshotOf, snapshotPauseOf } from "./object-snapshot.ts";
+import { comparedPart, type Outcome, outcomeOfThrown, resultOf } from "./outcome.ts";
+import { restoreValue } from "./restore-value.ts";
+import { StateCheck } from "./state-check.ts";
+
+const SNAPSHOT_FORMAT = 1;
+
+/** The argument of `createStateMachine`. */
+export interface StateMachineOptions<State, Command, Result> {
+  /**
+   * The initial state, which is copied. It may contain primitives, plain objects, arrays, maps, sets, dates and typed arrays, but no
+   * class instances. It must be the same on all nodes, and must not change in a later version.
+   */
+  readonly state: State;
+  /**
+   * Changes the state in place, and returns the result. It runs on every replica and again after a restart, so it must be synchronous and
+   * deterministic. Commands and results are JSON. `timestampMs` is the leader's time.
+   *
+   * If it throws, only this command fails, and the group continues. Changes before the throw remain on all replicas, so check first.
+   * `write` rejects with a thrown `ServiceError`, and with DT_RAFT_COMMAND_FAILED for any other error.
+   */
+  readonly apply: (
+    state: State,
+    command: Command,
+    entry: { readonly timestampMs: number },
+  ) => Result;
+  /** See `StateMachine.replicaCapabilities`. Default: none. */
+  readonly replicaCapabilities?: readonly string[] | undefined;
+}
+
+/** The result of `createStateMachine`. Pass it to one `addGroup`. */
+export interface ReplicatedState<State, Command, Result> extends StateMachine {
+  /** This replica's state, which may be stale. Do not change it or keep it, because a snapshot replaces it. */
+  readonly state: State;
+  /** Replicates a command, and resolves with the result of `apply`. See `RaftGroup.write`. */
+  readonly write: (command: Command) => Promise<Result>;
+  /** A linearizable read. `query` must not change the state. See `RaftGroup.readBarrier`. */
+  readonly read: <T>(query: (state: State) => T, options?: ReadBarrierOptions) => Promise<T>;
+}
+
+const RULES = {
+  state: is.matching(
+    "an object, an array or a map",
+    (state: unknown) => typeof state === "object" && state !== null,
+  ),
+  apply: is.func,
+  replicaCapabilities: is.optional(is.arrayOf(is.string)),
+};
+
+function invalid(problem: string): RaftError {
+  return new RaftError({ code: "DT_RAFT_OPTIONS", problems: [problem] });
+}
+
+function invalidState(problem: string): RaftError {
+  return invalid(`the state cannot be saved: ${problem}`);
+}
+
+/**
+ * Creates a state machine in memory, with snapshots and sessions. Replicas compare their results to detect a divergence.
+ * A snapshot blocks the event loop while it serializes the state. Throws DT_RAFT_OPTIONS.
+ */
+export function createStateMachine<State extends object, Command, Result>(
+  options: StateMachineOptions<State, Command, Result>,
+): ReplicatedState<State, Command, Result> {
+  checker.check(options, RULES);
+  const { state: initial, apply, replicaCapabilities = [], ...unknown } = options;
+  checker.reject(Object.keys(unknown).map((name) => `${name}: unknown option`));
+  const problem = new StateCheck(initial).step(Infinity);
+  if (problem !== null) {
+    throw invalidState(problem);
+  }
+  let state = restoreValue(serialize(initial)) as State;
+  let checksum = 0;
+  const group = (): RaftGroup<Outcome> => {
+    const opened = GROUP_OF_MACHINE.get(machine);
+    if (!opened) {
+      throw invalid("the state machine has no group yet; await addGroup first");
+    }
+    return opened as RaftGroup<Outcome>;
+  };
+  const machine: ReplicatedState<State, Command, Result> = {
+    get state() {
+      return state;
+    },
+    async write(command) {
+      const bytes = Buffer.from(encodeJson(command, "the command", invalid));
+      return resultOf(await group().write(bytes)) as Result;
+    },
+    read: async (query, readOptions) => group().readBarrier(() => query(state), readOptions),
+    replicaCapabilities,
+    accepts: (bizType) => bizType === 0,
+    applyBatch(entries, results) {
+      while (entries.next()) {
+        const { buf, start, end, timestampMs } = entries;
+        let outcome: Outcome;
+        try {
+          const result = apply(state, decodeJson(buf, start, end) as Command, { timestampMs });
+          outcome = { text: encodeJson(result, "the result", TypeError) };
+        } catch (error) {
+          outcome = outcomeOfThrown(error);
+        }
+        checksum = crc32(`${comparedPart(outcome)}\n`, checksum);
+        results.push(outcome);
+      }
+    },
+    replicaDigest: () => String(checksum),
+    snapshotPauseMs: () => snapshotPauseOf(state),
+    takeSnapshot: () =>
+      snapshotOf(state, () => serialize([SNAPSHOT_FORMAT, checksum, state]), invalidState),
+    async restoreSnapshot(chunks) {
+      const saved = restoreValue(await buffer(chunks));
+      if (!Array.isArray(saved) || saved[0] !== SNAPSHOT_FORMAT) {
+        throw invalid("the snapshot belongs to another state machine, or to a later version of dt");
+      }
+      [, checksum, state] = saved as [number, number, State];
+    },
+    encodeResult: ({ text }: Outcome) => Buffer.from(text),
+    decodeResult: (bytes): Outcome => ({ text: bytes.toString() }),
+  };
+  GROUP_OF_MACHINE.set(machine, null);
+  return machine;
+}

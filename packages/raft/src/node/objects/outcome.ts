@@ -1,0 +1,48 @@
+// Sessions store these texts; see docs/internals/log-format.md.
+import { ServiceError } from "@dt/rpc";
+import { RAW } from "@dt/rpc/internal";
+import { RaftError } from "../../errors.ts";
+
+const THROWN = "!";
+
+type Rejection = [
+  status: ServiceError["status"],
+  code: string,
+  message: string,
+  detail: string | null,
+];
+
+/** The result of `apply` as JSON, or what it threw. */
+export interface Outcome {
+  readonly text: string;
+  /** An unexpected error. Its message may differ between replicas, so it is neither stored nor enumerable. */
+  readonly cause?: unknown;
+}
+
+export function outcomeOfThrown(cause: unknown): Outcome {
+  if (!(cause instanceof ServiceError)) {
+    return Object.defineProperty({ text: THROWN }, "cause", { value: cause });
+  }
+  const { status, code, message, detail } = cause;
+  const encoded =
+    detail && Buffer.from(detail.codec.encode(detail.message).finish()).toString("base64");
+  return { text: THROWN + JSON.stringify([status, code, message, encoded] satisfies Rejection) };
+}
+
+/** What replicas compare. A new version may reword a rejection. */
+export function comparedPart({ text }: Outcome): string {
+  return text.startsWith(THROWN) ? THROWN : text;
+}
+
+/** Returns the result, or throws the error. */
+export function resultOf({ text, cause }: Outcome): unknown {
+  if (!text.startsWith(THROWN)) {
+    return text === "" ? undefined : JSON.parse(text);
+  }
+  if (text === THROWN) {
+    throw new RaftError({ code: "DT_RAFT_COMMAND_FAILED" }, { cause });
+  }
+  const [status, code, message, detail] = JSON.parse(text.slice(1)) as Rejection;
+  const rejection = new ServiceError(status, code, message);
+  throw detail === null ? rejection : rejection.with(RAW, Buffer.from(detail, "base64"));
+}

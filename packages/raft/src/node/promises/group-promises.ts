@@ -1,0 +1,99 @@
+import { is, rejectAtCaller } from "@dt/codec/internal";
+import { ServiceError, Status } from "@dt/rpc";
+import { ERROR_RESPONSES } from "@dt/rpc/internal";
+import { checker, RaftError } from "../../errors.ts";
+import { asServiceError } from "../../transport/handlers/request-failure.ts";
+import { hasSessionEntry } from "../sessions/session-call.ts";
+import { asAsync, type Proposal, type ReadWaiter, type StateMachine } from "../state-machine.ts";
+import { countWrite, currentWrites, type HandlerWrites } from "./handler-writes.ts";
+
+/** The options of `RaftGroup.readBarrier`. */
+export interface ReadBarrierOptions {
+  /** Lets a follower or an observer serve the read, after a round trip to the leader. Default false. */
+  readonly anyMember?: boolean | undefined;
+}
+
+interface Group<R> {
+  readonly groupId: number;
+  readonly stateMachine: StateMachine<R>;
+  propose(
+    bizType: number,
+    payload: Buffer,
+    start: number,
+    end: number,
+    proposal: Proposal<R>,
+  ): void;
+  read(waiter: ReadWaiter, mayAskLeader?: boolean): void;
+}
+
+/** Implements `RaftGroup.write`. */
+export function write<R>(group: Group<R>, bytes: Uint8Array, bizType: number): Promise<R> {
+  return new Promise((succeed) => {
+    if (!ArrayBuffer.isView(bytes)) {
+      checker.reject(["payload: must be a Buffer or a Uint8Array"]);
+    }
+    if (hasSessionEntry()) {
+      checker.reject([
+        "a session call can write only once, because a retry would repeat a second write",
+      ]);
+    }
+    const payload = Buffer.isBuffer(bytes)
+      ? bytes
+      : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const writes = countWrite();
+    const fail = (error: RaftError): void => {
+      writes.count -= error.mayHaveExecuted ? 0 : 1;
+      succeed(rejectForHandler(error, group.groupId, writes));
+    };
+    group.propose(bizType, payload, 0, payload.length, { succeed, fail });
+  });
+}
+
+/** Implements `RaftGroup.readBarrier`. */
+export function readBarrier<R, T>(
+  group: Group<R>,
+  read?: () => T,
+  options?: ReadBarrierOptions,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    if (
+      typeof read !== "function" &&
+      (read !== undefined || asAsync(group.stateMachine) !== null)
+    ) {
+      checker.reject(["read: must be a function; only a synchronous state machine may omit it"]);
+    }
+    const anyMember =
+      options &&
+      checker.resolve(options, { anyMember: false }, { anyMember: is.boolean }).anyMember;
+    const writes = currentWrites();
+    const ready = (): void => {
+      try {
+        resolve(read?.() as T);
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const fail = (error: RaftError): void =>
+      resolve(rejectForHandler(error, group.groupId, writes));
+    group.read({ ready, fail }, anyMember);
+  });
+}
+
+/** Rejects with a copy of the error that a handler of the group can pass on to its client. */
+function rejectForHandler(
+  { fault, cause }: RaftError,
+  groupId: number,
+  writes: HandlerWrites,
+): Promise<never> {
+  const error = new RaftError(fault, cause === undefined ? undefined : { cause });
+  ERROR_RESPONSES.set(error, (request) => {
+    if (request.groupId !== groupId) {
+      return null;
+    }
+    const code = error.code === "DT_RAFT_NOT_LEADER" ? "DT_RAFT_LEADERSHIP_LOST" : error.code;
+    return writes.count === 0
+      ? asServiceError(error)
+      : new ServiceError(Status.internal, code, error.message);
+  });
+  return rejectAtCaller(error);
+}

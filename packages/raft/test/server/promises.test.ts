@@ -1,0 +1,218 @@
+import { Readable } from "node:stream";
+import {
+  addService,
+  createClient,
+  jsonService,
+  serverStream,
+  ServiceError,
+  Status,
+  unary,
+} from "@dt/rpc";
+import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { expect, onTestFinished, test } from "vitest";
+import { createGroupClient, createStateMachine, MemoryLog, RaftClient } from "../../src/index.ts";
+import { simulateStateMachine } from "../../testing/index.ts";
+import { startServers, Sum } from "./server.kit.ts";
+
+const Stock = jsonService("Stock", {
+  add: unary<number, number>(),
+  addTwice: unary<number, number>(),
+  get: unary<void, [number, string]>(),
+  count: serverStream<number, string>(),
+});
+const BUG = 13;
+
+function createStock() {
+  return createStateMachine({
+    state: new Map([["a", 0]]),
+    apply(stock, amount: number) {
+      const next = stock.get("a")! + amount;
+      if (next < 0) {
+        throw new ServiceError(Status.invalid, "EMPTY", "not enough");
+      }
+      stock.set("a", next);
+      if (amount === BUG) {
+        throw new TypeError(`bug ${Math.random()}`);
+      }
+      return next;
+    },
+  });
+}
+
+/** Only a transfer changes the leader, which is node 1 at first. */
+async function start() {
+  const { servers, members } = await startServers(3);
+  const options = { electionTimeoutMinMs: 3_600_000, electionTimeoutMaxMs: 3_700_000 };
+  const steps: { beforeWrite?: () => Promise<unknown>; afterWrite?: () => Promise<unknown> } = {};
+  const once = async (name: keyof typeof steps) => {
+    const step = steps[name];
+    delete steps[name];
+    await step?.();
+  };
+  const machines = servers.map(() => createStock());
+  const groups = await Promise.all(
+    machines.map((stock, at) =>
+      servers[at]!.addGroup({
+        groupId: 1,
+        stateMachine: stock,
+        log: new MemoryLog(),
+        options: at === 0 ? { checkQuorum: false } : options,
+        firstLeader: 1,
+        commands: (commands, group) =>
+          addService(commands, Stock, {
+            async add(amount) {
+              await once("beforeWrite");
+              const total = await stock.write(amount);
+              await once("afterWrite");
+              await group.readBarrier();
+              return total;
+            },
+            addTwice: async (amount) => (await stock.write(amount), stock.write(amount)),
+            get: (_, { metadata }) =>
+              stock.read((state) => [state.get("a")!, `${metadata["tenant"]}`]),
+            async *count(from, { metadata }) {
+              for (let next = from; ; next++) {
+                await group.readBarrier();
+                yield `${next} ${metadata["tenant"]}`;
+              }
+            },
+          }),
+      }),
+    ),
+  );
+  await Promise.all(groups.map((group) => group.waitForLeader()));
+  await machines[0]!.write(0);
+  const client = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => client.close());
+  const stock = createGroupClient(Stock, client, {
+    groupId: 1,
+    session: true,
+    metadata: { tenant: "t" },
+  });
+  const transfer = () =>
+    until(() =>
+      groups[0]!.transferLeadership(2).then(
+        () => true,
+        () => groups[0]!.leader()?.nodeId === 2,
+      ),
+    );
+  return { members, machines, client, stock, steps, transfer };
+}
+
+test("one node waits for its election, writes bytes and reads", async () => {
+  const { servers } = await startServers(1);
+  const sum = new Sum();
+  const group = await servers[0]!.addGroup({ groupId: 1, stateMachine: sum, log: new MemoryLog() });
+  expect(await group.waitForLeader()).toMatchObject({ nodeId: 1 });
+  expect(await group.write(Uint8Array.of(9, 0, 0, 0, 7).subarray(1))).toBe(7);
+  expect(await group.readBarrier(() => sum.value)).toBe(7);
+  await expect(group.write("7" as never)).rejects.toMatchObject({ code: "DT_RAFT_OPTIONS" });
+});
+
+test("the wait for a leader ends at its timeout, or when the group stops", async () => {
+  const { servers } = await startServers(2);
+  const served = { groupId: 1, stateMachine: createStock(), log: new MemoryLog() };
+  const group = await servers[0]!.addGroup(served);
+  await expect(servers[1]!.addGroup({ ...served, log: new MemoryLog() })).rejects.toThrow(
+    "belongs to another replica",
+  );
+  await expect(group.waitForLeader({ timeoutMs: 20 })).rejects.toMatchObject({
+    code: "DT_RAFT_NO_LEADER",
+  });
+  const [error] = await Promise.all([
+    group.waitForLeader().catch((thrown: unknown) => thrown),
+    group.close(),
+  ]);
+  expect(error).toMatchObject({ code: "DT_RAFT_GROUP_STOPPED" });
+});
+
+test.for([
+  ["beforeWrite", false, 5],
+  ["beforeWrite", true, 5],
+  ["afterWrite", true, 5],
+  ["afterWrite", false, "DT_RAFT_OUTCOME_UNKNOWN"],
+] as const)(
+  "a transfer %s with session %s gives %s, and applies the write once",
+  async ([step, session, outcome]) => {
+    const { stock, steps, transfer } = await start();
+    steps[step] = transfer;
+    expect(await stock.add(5, { session }).catch(({ code }) => code)).toBe(outcome);
+    expect(await stock.get()).toEqual([5, "t"]);
+  },
+);
+
+test("a follower redirects, and reads only with anyMember", async () => {
+  const { client, members, machines } = await start();
+  const follower = createClient(Stock, await client.connectTo(members[2]!), { groupId: 1 });
+  await expect(follower.get()).rejects.toMatchObject({
+    status: Status.notLeader,
+    mayHaveExecuted: false,
+  });
+  await machines[0]!.write(4);
+  expect(await machines[2]!.read((state) => state.get("a"), { anyMember: true })).toBe(4);
+});
+
+test("a session call cannot write twice", async () => {
+  const { stock } = await start();
+  await expect(stock.addTwice(1)).rejects.toMatchObject({ mayHaveExecuted: true });
+  expect(await stock.addTwice(1, { session: false })).toBe(3);
+});
+
+test("an apply that throws fails only its command, equally on all replicas", async () => {
+  const { stock, machines } = await start();
+  await expect(stock.add(-1)).rejects.toMatchObject({
+    remoteCode: "EMPTY",
+    mayHaveExecuted: false,
+  });
+  await expect(machines[0]!.write(BUG)).rejects.toMatchObject({
+    code: "DT_RAFT_COMMAND_FAILED",
+    mayHaveExecuted: true,
+    cause: expect.any(TypeError),
+  });
+  expect(await stock.add(1)).toBe(14);
+  await expect.poll(() => machines.map(({ state }) => state.get("a"))).toEqual([14, 14, 14]);
+  expect(new Set(machines.map((machine) => machine.replicaDigest?.())).size).toBe(1);
+});
+
+test("a stream resumes on the next leader only if its request says where", async () => {
+  const { stock, transfer } = await start();
+  let hasResumed = false;
+  await using plain = stock.count(0);
+  await using resuming = stock.count((last) =>
+    (hasResumed = last !== null) ? Number.parseInt(last!, 10) + 1 : 0,
+  );
+  await Promise.all([plain.next(), resuming.next()]);
+  await transfer();
+  let next = 1;
+  for await (const message of resuming) {
+    expect(message).toBe(`${next++} t`);
+    if (hasResumed) {
+      break;
+    }
+  }
+  await expect(Readable.from(plain).toArray()).rejects.toMatchObject({
+    code: "DT_RAFT_STREAM_INTERRUPTED",
+  });
+});
+
+test("snapshot format 1 opens, and a state that it cannot hold is rejected", async () => {
+  const stock = createStock();
+  await stock.restoreSnapshot!(
+    Readable.from([Buffer.from("ff0f41034902490e3b220161490a3a02240003", "hex")]),
+    6,
+  );
+  expect([stock.state, stock.replicaDigest!()]).toEqual([new Map([["a", 5]]), "7"]);
+  stock.state.set("b", new Sum() as never);
+  expect(() => stock.takeSnapshot!(6)).toThrow("an instance of Sum");
+  expect(() => createStateMachine({ state: new Sum(), apply() {} })).toThrow("an instance of Sum");
+});
+
+test("replicas agree through crashes and snapshots", async () => {
+  await expect(
+    simulateStateMachine(1, {
+      create: createStock,
+      command: (random) => ({ payload: Buffer.from(String(random.int(-20, BUG))) }),
+      state: (stock) => [...stock.state, stock.replicaDigest?.()],
+    }),
+  ).resolves.not.toBeNull();
+});
