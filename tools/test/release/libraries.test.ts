@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { freePorts } from "@dt/raft/testing";
-import { TIMEOUT_MS } from "@dt/test-kit";
+import { needs, needsPrograms, TIMEOUT_MS } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import { brokenLinks } from "../links.kit.ts";
@@ -53,6 +53,29 @@ test.each([
   const [port] = await freePorts(1);
   expect(await sh(project, `node example.mts data ${port}`)).toBe(`${output}\n`);
 });
+
+for (const [runtime, run] of Object.entries({
+  bun: "bun --no-install",
+  deno: "deno run --allow-all --cached-only",
+})) {
+  const requirement =
+    process.env["DT_FULL"] === "1" ? needsPrograms(runtime) : needs("--full", false);
+  test(
+    `the README's library examples run under ${runtime}`,
+    { ...SLOW, ...requirement },
+    async () => {
+      const project = await install("npm install", "mq");
+      for (const [, file, code] of read(root, "README.md").matchAll(
+        /```ts title="(.*)"\n([^]*?)```/gu,
+      )) {
+        fs.writeFileSync(join(project, file!), code!);
+      }
+      const script = `export NO_COLOR=1 DO_NOT_TRACK=1 DENO_NO_UPDATE_CHECK=1
+        for name in hello counter counter orders; do ${run} $name.mts; done`;
+      expect(await sh(project, script)).toBe("hello world\n7\n14\n1 pear\n2 plum\n");
+    },
+  );
+}
 
 test("every library has working links, source maps, and types for ES2023", SLOW, async () => {
   const project = await install(PNPM, LIBRARIES.join(" "));

@@ -1,18 +1,37 @@
-// One application, written twice: with dt/service, and by hand on dt/rpc and dt/raft. Both validate the same JSON with zod.
+// One application, in three styles: with dt/service, with the typed API of dt/rpc and dt/raft, and by hand. All validate the same JSON with zod.
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type EntryCursor, failRequest, type Member, RaftServer, type StateStore } from "@dt/raft";
+import {
+  createStateMachine,
+  type EntryCursor,
+  failRequest,
+  type Member,
+  RaftServer,
+  type StateStore,
+} from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
-import { type ByteWriter, RpcServer } from "@dt/rpc";
+import {
+  addService,
+  type ByteWriter,
+  type JsonMethod,
+  jsonService,
+  RpcServer,
+  unary,
+} from "@dt/rpc";
 import { defineService, serve } from "@dt/service";
 import * as z from "zod";
 import { sqliteStore } from "../raft/sqlite-rows.ts";
 
 export type State = "none" | "memory" | "sqlite";
 
+export interface Input {
+  readonly key: string;
+  readonly amount: number;
+}
+
 export interface CountersOptions {
   readonly state: State;
-  readonly isHandWritten: boolean;
+  readonly style: "service" | "typed" | "handWritten";
   readonly nodeId: number;
   readonly members: readonly Member[];
   readonly directory: string;
@@ -28,6 +47,11 @@ export const UPSERT =
   "INSERT INTO counters VALUES (?, ?) ON CONFLICT DO UPDATE SET value = value + excluded.value RETURNING value";
 const INPUT = z.object({ key: z.string(), amount: z.int() });
 const name = "counters";
+
+type Counting = JsonMethod<Input, Input, number, false, false>;
+const counting: Counting = unary(INPUT).returns<number>();
+export const COUNTERS: ReturnType<typeof jsonService<Record<"add" | "get", Counting>>> =
+  jsonService(name, { add: counting, get: counting });
 
 export function writeJson(writer: ByteWriter, value: unknown): void {
   writer.utf8(JSON.stringify(value));
@@ -81,6 +105,31 @@ export async function serveWithLayer({
     });
     await serve(service, { ...node, replicas: shards > 1 ? 1 : undefined });
   }
+}
+
+export async function serveTyped({
+  state,
+  nodeId,
+  members,
+  directory,
+}: CountersOptions): Promise<void> {
+  if (state === "none") {
+    const server = new RpcServer();
+    server.addService(COUNTERS, { add: ({ amount }) => amount, get: () => 0 });
+    const { host, port } = members[0] as Member;
+    await server.listen({ host, port });
+    return;
+  }
+  const node = { clusterId: name, nodeId };
+  const data = await DataDirectory.open({ ...node, path: join(directory, String(nodeId)) });
+  const server = new RaftServer({ ...node, members });
+  const stateMachine = createStateMachine({ state: new Map(), apply: addTo });
+  await server.addGroup({ groupId: GROUP, log: data.log(GROUP), stateMachine });
+  addService(server.commands(GROUP), COUNTERS, {
+    add: stateMachine.write,
+    get: ({ key }) => stateMachine.read((counters) => counters.get(key) ?? 0),
+  });
+  await server.listen();
 }
 
 export async function serveByHand({

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { RaftClient } from "@dt/raft";
+import { createGroupClient, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { RpcClient } from "@dt/rpc";
+import { createClient, RpcClient } from "@dt/rpc";
 import { connect, type Method, type Service } from "@dt/service";
 import { BenchChild } from "../harness/bench-child.ts";
 import { runClosedLoop } from "../harness/closed-loop.ts";
@@ -13,7 +13,9 @@ import { median, rounded } from "../harness/statistics.ts";
 import { Workload } from "../harness/workload.ts";
 import {
   ADD,
+  COUNTERS,
   type CountersOptions,
+  type Input,
   GET,
   GROUP,
   readJson,
@@ -37,6 +39,8 @@ interface Load {
   readonly shards?: number;
 }
 
+type Style = CountersOptions["style"];
+
 const KEYS = 10_000;
 const TIMEOUT_MS = 60_000;
 const LOADS: Readonly<Record<string, Load>> = {
@@ -49,7 +53,7 @@ const LOADS: Readonly<Record<string, Load>> = {
 export function serviceCommand(): Workload {
   return new Workload(
     "service",
-    "compare dt/service with hand-written code, and replicated SQLite with plain SQLite",
+    "compare dt/service and typed calls with hand-written code, and replicated SQLite with plain SQLite",
   )
     .duration("--seconds <s>", "duration of each measurement", 3)
     .count("--rounds <n>", "number of rounds per side; the median is reported", 3)
@@ -66,20 +70,32 @@ export async function runServiceBench(
 ): Promise<Record<string, object>> {
   const report: Record<string, object> = {};
   for (const [name, load] of Object.entries(LOADS)) {
-    const cpuOf = async (isHandWritten: boolean): Promise<number> =>
-      (await measure(load, isHandWritten, options)).cpuUs;
-    const runs = await runRounds(options.rounds, [false, true], cpuOf, "alternating");
-    const [serviceCpuUs = 0, handWrittenCpuUs = 0] = runs.map((each) => rounded(median(each)));
+    const styles: Style[] =
+      load.state === "sqlite" ? ["service", "handWritten"] : ["service", "handWritten", "typed"];
+    const runs = await runRounds(
+      options.rounds,
+      styles,
+      (style) => measure(load, style, options),
+      "alternating",
+    );
+    const [serviceCpuUs = 0, handWrittenCpuUs = 0, typedCpuUs] = runs.map((each) =>
+      rounded(median(each.map(({ cpuUs }) => cpuUs))),
+    );
+    const [, byHand = 0, typed] = runs.map((each) =>
+      median(each.map(({ perSecond }) => perSecond)),
+    );
     report[name] = {
       serviceCpuUs,
       handWrittenCpuUs,
       ratio: rounded(serviceCpuUs / handWrittenCpuUs),
+      ...(typed !== undefined && { typedCpuUs, typedRateRatio: rounded(typed / byHand) }),
     };
   }
   const writes =
     (nodes: number, shards = 1) =>
     async () =>
-      (await measure({ state: "sqlite", method: "add", nodes, shards }, false, options)).perSecond;
+      (await measure({ state: "sqlite", method: "add", nodes, shards }, "service", options))
+        .perSecond;
   const sides = [
     writes(3),
     () => Promise.resolve(plainWritesPerSecond(options)),
@@ -99,7 +115,7 @@ export async function runServiceBench(
 
 async function measure(
   { state, method, nodes, shards }: Load,
-  isHandWritten: boolean,
+  style: Style,
   { seconds, warmUp, inFlight, directory }: ServiceBenchOptions,
 ): Promise<{ readonly cpuUs: number; readonly perSecond: number }> {
   using scratch = createScratch(directory);
@@ -112,7 +128,7 @@ async function measure(
   const children = members.map(({ nodeId }) => {
     const options: CountersOptions = {
       state,
-      isHandWritten,
+      style,
       nodeId,
       members,
       directory: scratch.path,
@@ -122,8 +138,8 @@ async function measure(
   });
   await Promise.all(children.map((child) => child.next()));
   const endpoints = members.map(({ host, port }) => `${host}:${port}`).join(",");
-  let call: (input: object) => Promise<unknown>;
-  if (!isHandWritten) {
+  let call: (input: Input) => Promise<unknown>;
+  if (style === "service") {
     type Counters = Service<Record<Load["method"], Method<object>>>;
     call = stack.use(await connect<Counters>("counters", endpoints, { timeoutMs: TIMEOUT_MS }))[
       method
@@ -133,12 +149,19 @@ async function measure(
       new RpcClient({ address: { host: "127.0.0.1", port: members[0]?.port ?? 0 } }),
     );
     await client.connect();
-    call = (input) => client.call(ADD, 0, TIMEOUT_MS, writeJson, input, readJson);
+    call =
+      style === "typed"
+        ? createClient(COUNTERS, client, { timeoutMs: TIMEOUT_MS }).add
+        : (input) => client.call(ADD, 0, TIMEOUT_MS, writeJson, input, readJson);
   } else {
     const client = stack.use(new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS }));
     const [command, how] =
       method === "add" ? [ADD, { session: true }] : [GET, { idempotent: true }];
-    call = (input) => client.call(command, GROUP, writeJson, input, readJson, how);
+    const typed = createGroupClient(COUNTERS, client, { groupId: GROUP })[method];
+    call =
+      style === "typed"
+        ? (input) => typed(input, how)
+        : (input) => client.call(command, GROUP, writeJson, input, readJson, how);
   }
   let count = 0;
   const next = (): Promise<unknown> => call({ key: `key ${count++ % KEYS}`, amount: 1 });

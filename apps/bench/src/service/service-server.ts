@@ -1,7 +1,9 @@
 // A node of `dt bench service`.
 import { announce } from "../harness/announce.ts";
-import { type CountersOptions, serveByHand, serveWithLayer } from "./counters.ts";
+import { type CountersOptions, serveByHand, serveTyped, serveWithLayer } from "./counters.ts";
 
 const options = JSON.parse(process.argv[2] ?? "") as CountersOptions;
-await (options.isHandWritten ? serveByHand : serveWithLayer)(options);
+await { service: serveWithLayer, typed: serveTyped, handWritten: serveByHand }[options.style](
+  options,
+);
 announce(options.nodeId);

@@ -1,4 +1,4 @@
-import { DefaultDeserializer } from "node:v8";
+import { DefaultDeserializer, deserialize } from "node:v8";
 
 /** The types of Node omit this documented method. */
 const Base = DefaultDeserializer as new (
@@ -16,6 +16,10 @@ class CopyingDeserializer extends Base {
 
 /** Like `v8.deserialize`, but each typed array owns its buffer instead of being a view of `bytes`. */
 export function restoreValue(bytes: Buffer): unknown {
+  // Bun has no deserializer class.
+  if ("bun" in process.versions) {
+    return deserialize(bytes);
+  }
   const deserializer = new CopyingDeserializer(bytes);
   deserializer.readHeader();
   return deserializer.readValue();
