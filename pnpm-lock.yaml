@@ -686,6 +686,9 @@ importers:
 
   packages/kv-etcd:
     dependencies:
+      '@dt/codec':
+        specifier: workspace:^
+        version: link:../codec
       '@dt/kv':
         specifier: workspace:^
         version: link:../kv

@@ -1,5 +1,5 @@
 import { ExitCode, startNode, type RunningNode } from "@dt/cluster";
-import { FreshAcl, startStep } from "@dt/cluster/internal";
+import { FreshAcl, startStep, NODE_NAMES } from "@dt/cluster/internal";
 import { treeMemory } from "@dt/kv";
 import { addBroker, offlineQueue, type Broker } from "@dt/mq/broker";
 import type { RaftError } from "@dt/raft";
@@ -7,6 +7,7 @@ import type { FileSystem } from "@dt/raft-log-file";
 import { memoryBudget } from "@dt/rpc";
 import { offlineStore } from "@dt/service/internal";
 import type { Logger } from "pino";
+import { pickKnown } from "@dt/codec/internal";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ClientAccess } from "./endpoints/client-access.ts";
 import { Endpoints } from "./endpoints/endpoints.ts";
@@ -81,7 +82,7 @@ export async function startServer(
   try {
     node = await startNode(
       {
-        ...config,
+        ...pickKnown(config, NODE_NAMES),
         security,
         logger,
         seeds: (config.seeds ?? []).concat(config.seed ?? []),

@@ -60,4 +60,5 @@ export type { OfflineKind, OfflineQueue } from "./recovery/offline-kinds.ts";
 export { planRecovery, type RecoveryOptions, type RecoveryPlan } from "./recovery/recovery-plan.ts";
 export type { LabelsByNode, NodeLabels } from "./zones/labels.ts";
 
+export { type SecurityOptions, serviceSecurity } from "./acl/service-security.ts";
 export * from "./legacy.ts";

@@ -105,3 +105,6 @@ export { checkReplicas } from "./recovery/check-replicas.ts";
 export type { OfflineStore } from "./recovery/offline-kinds.ts";
 export type { ReplicaFindings } from "./recovery/offline-replica.ts";
 export { readMembers } from "./recovery/cluster-metadata.ts";
+export { NODE_NAMES } from "./node/node-options.ts";
+export { IDENTITIES } from "./acl/service-security.ts";
+export { RECOVERY_NAMES } from "./recovery/recovery-plan.ts";

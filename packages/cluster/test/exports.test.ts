@@ -19,6 +19,7 @@ test("exports these names and no others", () => {
     "riskOfAbsence",
     "riskOfDeparture",
     "saveBackup",
+    "serviceSecurity",
     "startNode",
     "verifyBackup",
   ]);

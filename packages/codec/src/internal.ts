@@ -23,3 +23,4 @@ export { describeJsonError, describeYamlError, parseJson } from "./util/syntax-e
 export { describeIssue, isStandardSchema, pathOf } from "./util/standard-schema.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./util/standard-schema.ts";
 export { decodeJson, encodeJson, rejectInput, validateInput } from "./util/json-values.ts";
+export { type OptionNames, pickKnown, warnOfUnknown, warnOnce } from "./options/unknown-options.ts";

@@ -23,7 +23,7 @@ export { MethodError } from "./errors.ts";
 export { fetchHandler, type FetchOptions } from "./http/fetch-handler.ts";
 export type { GatewayOptions } from "./server/caller.ts";
 export type { ReadyOptions } from "./server/readiness.ts";
-export { type SecurityOptions, serviceSecurity } from "./server/security.ts";
+export { type SecurityOptions, serviceSecurity } from "@dt/cluster";
 export { serve } from "./server/serve.ts";
 export type { ReplicaOptions, RunningReplica, ServedReplica } from "./server/serve-replica.ts";
 export type { RpcServeOptions, RunningService } from "./server/serve-rpc.ts";

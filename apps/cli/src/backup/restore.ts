@@ -25,8 +25,10 @@ export async function restoreCommand(
 ): Promise<void> {
   const { terminal } = context;
   const done = await restoreBackup(resolve(terminal.cwd, file), {
-    ...options,
     ...backupOptions(terminal, file),
+    members: options.members,
+    history: options.history,
+    longRevisions: options.longRevisions,
     clusterId: options.cluster,
     nodeId: options.node,
     dataDir: resolve(terminal.cwd, options.data),

@@ -1,6 +1,8 @@
 import { applyRecovery, planRecovery, type RecoveryOptions, type RecoveryPlan } from "@dt/cluster";
 import { offlineQueue } from "@dt/mq/broker";
 import { offlineStore } from "@dt/service/internal";
+import { RECOVERY_NAMES } from "@dt/cluster/internal";
+import { pickKnown } from "@dt/codec/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
@@ -31,7 +33,12 @@ export async function recoverNode(
   const { cwd, stdout } = context.terminal;
   const path = findDataDirectory(cwd, name);
   const [nodesPart = "", groupsPart = ""] = options.confirm?.split("; ") ?? [];
-  const request = { ...options, groups: options.group, queue: offlineQueue, offlineStore };
+  const request = {
+    ...pickKnown(options, RECOVERY_NAMES),
+    groups: options.group,
+    queue: offlineQueue,
+    offlineStore,
+  };
   let plan = await planRecovery(path, request);
   const isConfirmed =
     confirmsNodes(plan, nodesPart) &&

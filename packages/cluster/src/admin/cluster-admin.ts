@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { warnOfUnknown } from "@dt/codec/internal";
 import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
 import { errorCode } from "../error-code.ts";
 import { ServerError } from "../errors.ts";
@@ -92,6 +93,7 @@ export class ClusterAdmin {
   readonly #onStep: (step: AdminStep) => void;
 
   constructor(raft: RaftClient, options: ClusterAdminOptions = {}) {
+    warnOfUnknown("ClusterAdmin", options, { placing: true, onStep: true, timeoutMs: true });
     const { timeoutMs = ADMIN_TIMEOUT_MS, placing = placeEvenly, onStep = () => {} } = options;
     this.groups = new GroupAdmin(raft, { timeoutMs });
     this.#raft = raft;
@@ -290,9 +292,9 @@ export class ClusterAdmin {
    * until `placing` finds nothing to move. Resolves with the moves. Rejects with
    * DT_SERVER_NODES_AWAY while a node is unreachable or drained, and with DT_SERVER_GROUP_PENDING.
    */
-  async balance({ leadersOnly = false, isTrial = false }: BalanceOptions = {}): Promise<
-    Placement[]
-  > {
+  async balance(options: BalanceOptions = {}): Promise<Placement[]> {
+    warnOfUnknown("ClusterAdmin.balance", options, { leadersOnly: true, isTrial: true });
+    const { leadersOnly = false, isTrial = false } = options;
     const done = new Map<string, Placement>();
     let clusterStatus = await this.until(
       ({ nodes }) => nodes.some(({ isDrained }) => isDrained) || nodes.every(isReachable),
@@ -343,6 +345,7 @@ export class ClusterAdmin {
     ends: boolean = false,
     options: DrainOptions = {},
   ): Promise<ClusterStatus> {
+    warnOfUnknown("ClusterAdmin.drain", options, { mustFinish: true, requireQuorum: true });
     const { nodes } = await this.look();
     const node = nodes.find((each) => each.nodeId === nodeId);
     if (node === undefined) {
@@ -357,6 +360,7 @@ export class ClusterAdmin {
     ends: boolean = false,
     options: DrainOptions = {},
   ): Promise<ClusterStatus> {
+    warnOfUnknown("ClusterAdmin.drainZone", options, { mustFinish: true, requireQuorum: true });
     return this.#drain(nodesInZone(await this.look(), zone).filter(isReachable), ends, options);
   }
 

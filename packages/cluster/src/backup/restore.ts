@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { moveRevisions, type TreeSurvey } from "@dt/kv";
 import { hasShortRevisions } from "@dt/kv/internal";
 import { encodeConfigPayload, renewSnapshot, type Member, type RenewState } from "@dt/raft";
@@ -14,6 +15,18 @@ import { placeRestored, restoredValue } from "./restored-groups.ts";
 import { joined, RenewedLog } from "./saved-log.ts";
 import { scanBackup, type BackupOptions, type BackupScan, type ScannedGroup } from "./scan.ts";
 import { SnapshotFile, type SavedGroup } from "./snapshot-file.ts";
+
+const RESTORE_NAMES: OptionNames<RestoreOptions> = {
+  clusterId: true,
+  nodeId: true,
+  members: true,
+  dataDir: true,
+  history: true,
+  longRevisions: true,
+  progress: true,
+  displayName: true,
+  queue: true,
+};
 
 /** Options of `restoreBackup`. Start the node with the same `clusterId`, `nodeId`, `members` and `dataDir`. */
 export interface RestoreOptions extends BackupOptions {
@@ -53,6 +66,7 @@ export interface RestoredNode extends Omissions {
  * store outside the data directory. Rejects with DT_SERVER_BACKUP_FILE or DT_SERVER_ARGUMENT. No node can start on a partial result.
  */
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<RestoredNode> {
+  warnOfUnknown("restoreBackup", options, RESTORE_NAMES);
   const { clusterId, nodeId } = options;
   const members = options.members.toSorted((a, b) => a.nodeId - b.nodeId);
   const path = resolve(options.dataDir);

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
+import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { RaftClient } from "@dt/raft";
 import { LevelFault } from "@dt/raft/internal";
 import { nodeFileSystem } from "@dt/raft-log-file";
@@ -18,6 +19,20 @@ import { scanSnapshot, type BackupOptions } from "./scan.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
 import { saveStopped } from "./stopped-cluster.ts";
 import type { WantedGroups } from "./wanted-groups.ts";
+
+const SAVE_NAMES: OptionNames<SaveOptions> = {
+  endpoints: true,
+  rpc: true,
+  timeoutMs: true,
+  dataDirs: true,
+  progress: true,
+  displayName: true,
+  queue: true,
+  without: true,
+  messages: true,
+  kinds: true,
+  offlineStore: true,
+};
 
 const CONNECT_TIMEOUT_MS = 5000;
 const FIRST_RESPONSE_MS = 2000;
@@ -63,6 +78,7 @@ export interface SavedBackup extends Omissions {
  * snapshot instead of the entries after the newest one.
  */
 export async function saveBackup(file: string, options: SaveOptions): Promise<SavedBackup> {
+  warnOfUnknown("saveBackup", options, SAVE_NAMES);
   const { endpoints = [], dataDirs = [], rpc = {}, timeoutMs = TIMEOUT_MS } = options;
   if ((endpoints.length === 0) === (dataDirs.length === 0)) {
     throw argumentError("pass either `endpoints` or `dataDirs`");

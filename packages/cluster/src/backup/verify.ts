@@ -1,3 +1,4 @@
+import { warnOfUnknown } from "@dt/codec/internal";
 import type { Omissions } from "./omissions.ts";
 import { groupsIn } from "./restored-groups.ts";
 import { scanBackup, type BackupOptions, type BackupScan } from "./scan.ts";
@@ -31,6 +32,7 @@ export async function verifyBackup(
   file: string,
   options: BackupOptions = {},
 ): Promise<VerifiedBackup> {
+  warnOfUnknown("verifyBackup", options, { progress: true, displayName: true, queue: true });
   await using saved = await SnapshotFile.open(file);
   return describe(await scanBackup(file, saved, options));
 }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
 import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessPlace } from "@dt/raft";
 import { historyTerm } from "@dt/raft/internal";
@@ -38,6 +39,26 @@ import {
   wantedReplicas,
 } from "./wanted-replicas.ts";
 import { whenSupported } from "./when-supported.ts";
+
+const GROUP_CHANGE_NAMES: OptionNames<GroupChange> = {
+  members: true,
+  replicas: true,
+  options: true,
+  leaderZones: true,
+  awaited: true,
+};
+const NEW_GROUP_NAMES: OptionNames<NewGroup> = {
+  groupId: true,
+  kind: true,
+  members: true,
+  replicas: true,
+  options: true,
+  topic: true,
+  hasWitness: true,
+  leaderZones: true,
+  awaited: true,
+  creationTerm: true,
+};
 
 /** The definition of a group for `GroupAdmin.add`. */
 export interface NewGroup {
@@ -115,7 +136,9 @@ export class GroupAdmin {
   readonly #timeoutMs: number;
   readonly #decoded: DecodedEntries;
 
-  constructor(raft: RaftClient, { timeoutMs = ADMIN_TIMEOUT_MS }: AdminOptions = {}) {
+  constructor(raft: RaftClient, options: AdminOptions = {}) {
+    warnOfUnknown("GroupAdmin", options, { timeoutMs: true });
+    const { timeoutMs = ADMIN_TIMEOUT_MS } = options;
     this.#raft = raft;
     this.#tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory", timeoutMs });
     this.#timeoutMs = timeoutMs;
@@ -127,7 +150,9 @@ export class GroupAdmin {
    * Lists all groups in id order, including removed ones. With `stale`, any node responds, even
    * while the config group has no leader.
    */
-  async list({ stale = false }: Pick<ReadOptions, "stale"> = {}): Promise<ListedGroup[]> {
+  async list(options: Pick<ReadOptions, "stale"> = {}): Promise<ListedGroup[]> {
+    warnOfUnknown("GroupAdmin.list", options, { stale: true });
+    const { stale = false } = options;
     const groups: ListedGroup[] = [];
     for (const { key, value, revision } of await this.#valuesIn(GROUPS, stale)) {
       const groupId = groupIdOf(key);
@@ -142,8 +167,10 @@ export class GroupAdmin {
   /** Returns the wanted replica count of each group that `list` returned, by id. See `list` for `stale`. */
   async wantedReplicas(
     listed: readonly ListedGroup[],
-    { stale = false }: Pick<ReadOptions, "stale"> = {},
+    options: Pick<ReadOptions, "stale"> = {},
   ): Promise<ReadonlyMap<number, number>> {
+    warnOfUnknown("GroupAdmin.wantedReplicas", options, { stale: true });
+    const { stale = false } = options;
     const topics = listed.some(needsTopicCount) ? await this.#valuesIn(TOPICS, stale) : [];
     return wantedReplicas(listed, topicCounts(topics));
   }
@@ -182,8 +209,10 @@ export class GroupAdmin {
    */
   async withoutWitness(
     listed: readonly ListedGroup[],
-    { stale = false }: Pick<ReadOptions, "stale"> = {},
+    options: Pick<ReadOptions, "stale"> = {},
   ): Promise<ReadonlySet<number>> {
+    warnOfUnknown("GroupAdmin.withoutWitness", options, { stale: true });
+    const { stale = false } = options;
     const missing = new Map<string, number>();
     for (const { groupId, entry } of listed) {
       if (
@@ -243,6 +272,7 @@ export class GroupAdmin {
    * old data when they return.
    */
   async add(group: NewGroup): Promise<ListedGroup> {
+    warnOfUnknown("GroupAdmin.add", group, NEW_GROUP_NAMES);
     const endMs = performance.now() + this.#timeoutMs;
     for (;;) {
       const groupId = group.groupId ?? idAfter(await this.list());
@@ -362,6 +392,7 @@ export class GroupAdmin {
    * members. Rejects with DT_SERVER_GROUP_UNKNOWN, also for a removed group, or with DT_SERVER_GROUP_INVALID.
    */
   async change(groupId: number, change: GroupChange): Promise<ListedGroup> {
+    warnOfUnknown("GroupAdmin.change", change, GROUP_CHANGE_NAMES);
     if (change.members !== undefined) {
       await this.#whenStarted(groupId);
     }

@@ -11,6 +11,7 @@ import type {
 } from "@dt/raft";
 import type { DataDirectory, FileLogOptions, FileSystem } from "@dt/raft-log-file";
 import type { AuthIdentity, ServerOptions } from "@dt/rpc";
+import { type OptionNames } from "@dt/codec/internal";
 import type { AclGuard } from "../acl/acl-guard.ts";
 import type { AdminPolicy } from "../acl/acl-service.ts";
 import type { DenialLog } from "../acl/denial-log.ts";
@@ -162,3 +163,33 @@ export interface RunningNode<S = undefined> extends OpenNode, AsyncDisposable {
   /** Transfers leadership, completes pending requests, syncs the logs and releases the data directory. Idempotent. */
   close(): Promise<void>;
 }
+
+export const NODE_NAMES: OptionNames<NodeOptions<never>> = {
+  clusterId: true,
+  nodeId: true,
+  members: true,
+  dataDir: true,
+  listen: true,
+  advertise: true,
+  seeds: true,
+  kinds: true,
+  deleteMovedReplicas: true,
+  failoverBehindProxy: true,
+  probeMtu: true,
+  group: true,
+  storage: true,
+  rpc: true,
+  compareEveryMs: true,
+  scrubBytesPerSecond: true,
+  auditRetentionMs: true,
+  ports: true,
+  advertised: true,
+  security: true,
+  logger: true,
+  onFailed: true,
+  recovery: true,
+  beforeOpen: true,
+  setup: true,
+  zone: true,
+  machine: true,
+};

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { ignore } from "@dt/codec/internal";
+import { ignore, warnOfUnknown, pickKnown } from "@dt/codec/internal";
 import {
   addDirectoryCommands,
   addKvCommands,
@@ -73,18 +73,24 @@ import { Drain } from "./drain.ts";
 import { groupOptionsOn } from "./group-limits.ts";
 import { LeaderTasks } from "./leader-tasks.ts";
 import { NodeClient } from "./node-client.ts";
-import type {
-  ClusterSecurity,
-  NodeDeps,
-  NodeLogger,
-  NodeOptions,
-  OpenNode,
-  RunningNode,
-  StartingNode,
+import {
+  type ClusterSecurity,
+  type NodeDeps,
+  type NodeLogger,
+  type NodeOptions,
+  type OpenNode,
+  type RunningNode,
+  type StartingNode,
+  NODE_NAMES,
 } from "./node-options.ts";
 import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
 import { addReportService } from "./report-service.ts";
 import { StoredMembers } from "./stored-members.ts";
+
+const REMEDIES = {
+  auth: "pass security: serviceSecurity({ … })",
+  tls: "pass security: serviceSecurity({ … })",
+};
 
 /** How long startup waits for the groups to open before the node listens. */
 const OPENING_MS = 5000;
@@ -111,6 +117,8 @@ export async function startNode<S = undefined>(
   options: NodeOptions<S>,
   deps: NodeDeps = {},
 ): Promise<RunningNode<S>> {
+  warnOfUnknown("startNode", deps, { fileSystem: true, raft: true });
+  warnOfUnknown("startNode", options, NODE_NAMES, REMEDIES);
   const settings = await startStep(ExitCode.config, INVALID_OPTIONS, () => resolve(options));
   const { clusterId, nodeId, dataDir, members, recovery } = options;
   const recoveryProblem = await startStep(
@@ -122,7 +130,10 @@ export async function startNode<S = undefined>(
     settings.logger.error({ detail: recoveryProblem }, "cannot plan the staged recovery");
   }
   const directory = await startStep(ExitCode.dataDirectory, "cannot use the data directory", () =>
-    DataDirectory.open({ path: dataDir, clusterId, nodeId }, deps),
+    DataDirectory.open(
+      { path: dataDir, clusterId, nodeId },
+      pickKnown(deps, { fileSystem: true, lock: true, journal: true }),
+    ),
   );
   logRecoveredDamage(settings.logger, directory.recovered);
   let host: NodeHost | null = null;

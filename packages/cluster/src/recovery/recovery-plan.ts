@@ -1,3 +1,4 @@
+import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import {
   planForcedMembers,
   RaftError,
@@ -36,6 +37,16 @@ import {
   replicasOf,
   type GroupDecision,
 } from "./group-planner.ts";
+
+export const RECOVERY_NAMES: OptionNames<RecoveryOptions> = {
+  keep: true,
+  start: true,
+  groups: true,
+  except: true,
+  kinds: true,
+  queue: true,
+  offlineStore: true,
+};
 
 /** Options of `planRecovery`. */
 export interface RecoveryOptions extends OfflineOptions {
@@ -92,6 +103,7 @@ export async function planRecovery(
   dataDir: string,
   options: RecoveryOptions,
 ): Promise<RecoveryPlan> {
+  warnOfUnknown("planRecovery", options, RECOVERY_NAMES);
   await using view = await openReadOnly(dataDir);
   const records = await new GroupRecords(view.data, view.fileSystem).read();
   return await new Planner(view, options, records, await view.data.groups()).plan();

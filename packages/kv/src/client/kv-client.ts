@@ -1,4 +1,4 @@
-import { is } from "@dt/codec/internal";
+import { is, warnOfUnknown, pickKnown } from "@dt/codec/internal";
 import { RaftClient } from "@dt/raft";
 import type { Decode } from "@dt/rpc";
 import type { BatchGetResult } from "../command/read/batch-get.ts";
@@ -61,6 +61,19 @@ import { KvLeases } from "./leases/kv-leases.ts";
 import { ClientWatches } from "./watch/client-watches.ts";
 import type { KvWatch } from "./watch/kv-watch.ts";
 import { badWatch, type WatchOptions } from "./watch/watch-options.ts";
+import {
+  COUNT_NAMES,
+  DELETE_NAMES,
+  KV_CALL_NAMES,
+  KV_CLIENT_NAMES,
+  LEASE_NAMES,
+  LIST_NAMES,
+  PUT_NAMES,
+  READ_NAMES,
+  REVISION_NAMES,
+  WATCH_NAMES,
+  REMEDIES,
+} from "./option-names.ts";
 
 /** The result of a write with `previous: true`. */
 export interface Replaced<T> {
@@ -90,6 +103,7 @@ export class KvClient {
 
   /** Throws DT_KV_OPTIONS if the options are invalid. */
   constructor(channel: KvChannel, options: KvClientOptions) {
+    warnOfUnknown("KvClient", options, KV_CLIENT_NAMES);
     checkClient(channel, options);
     this.#rules = options.flat === true ? FLAT_KEYS : TREE_KEYS;
     this.#calls = new GroupCalls(channel, options);
@@ -127,6 +141,7 @@ export class KvClient {
     value: ValueInput,
     options?: PutOptions & Partial<PreviousOption>,
   ): Promise<number | Replaced<KvNode | null>> {
+    warnOfUnknown("KvClient.put", options, PUT_NAMES, REMEDIES);
     if (options?.previous === true) {
       const { lease, ifAbsent } = options;
       const operation = { op: "put", key, value, lease, ifAbsent, previous: true } as const;
@@ -141,6 +156,7 @@ export class KvClient {
 
   /** Reads a key. Resolves with null if it does not exist. */
   get(key: string, options?: RevisionOptions): Promise<KvNode | null> {
+    warnOfUnknown("KvClient.get", options, REVISION_NAMES);
     if (needsRange(options) || this.#isFlat()) {
       return readRange(
         this.#calls,
@@ -155,6 +171,7 @@ export class KvClient {
 
   /** Reads a key from any replica's local state. Also returns the replica's applied index and the age of its data. */
   getStale(key: string, options?: KvCallOptions): Promise<StaleNode> {
+    warnOfUnknown("KvClient.getStale", options, KV_CALL_NAMES);
     return this.#calls.call(
       badKey(key),
       KvCommand.get,
@@ -176,6 +193,7 @@ export class KvClient {
     key: string,
     options?: DeleteOptions & Partial<PreviousOption>,
   ): Promise<number | Replaced<readonly KvEntry[]>> {
+    warnOfUnknown("KvClient.delete", options, DELETE_NAMES, REMEDIES);
     const isRecursive = options?.recursive === true;
     if (options?.previous === true) {
       const operation = { op: "delete", key, recursive: isRecursive, previous: true } as const;
@@ -197,6 +215,7 @@ export class KvClient {
 
   /** Creates a directory and its parents. Resolves with the revision of the write, or 0 if it already existed. */
   mkdir(key: string, options?: LeaseOption): Promise<number> {
+    warnOfUnknown("KvClient.mkdir", options, LEASE_NAMES);
     if (options?.lease !== undefined) {
       return this.#write({ op: "mkdir", key, lease: options.lease }, options);
     }
@@ -218,6 +237,7 @@ export class KvClient {
     value: ValueInput,
     options?: KvCallOptions,
   ): Promise<CasResult> {
+    warnOfUnknown("KvClient.cas", options, KV_CALL_NAMES);
     return this.#calls.call(
       badKey(key) ?? badExpectation(key, expected) ?? badValue(key, value),
       KvCommand.cas,
@@ -250,6 +270,7 @@ export class KvClient {
    * does not affect the others. The limits are 1024 transactions and 2 MiB.
    */
   batch(txns: readonly Txn[], options?: KvCallOptions): Promise<readonly BatchResult[]> {
+    warnOfUnknown("KvClient.txn or batch", options, KV_CALL_NAMES);
     const encoded = makeTxns(txns, this.#rules);
     const [error, request] = "bytes" in encoded ? [null, encoded] : [encoded, NO_TXNS];
     return this.#calls.call(
@@ -271,6 +292,7 @@ export class KvClient {
     puts: readonly PutRequest[],
     options?: KvCallOptions,
   ): Promise<readonly BatchPutResult[]> {
+    warnOfUnknown("KvClient.batchPut", options, KV_CALL_NAMES);
     const batch = checkPuts(puts);
     if (!("items" in batch)) {
       throw batch;
@@ -289,6 +311,7 @@ export class KvClient {
     keys: readonly string[],
     options?: ReadOptions,
   ): Promise<readonly BatchGetResult[]> {
+    warnOfUnknown("KvClient.batchGet", options, READ_NAMES);
     const batch = checkKeys(keys);
     if (!("items" in batch)) {
       throw batch;
@@ -322,6 +345,7 @@ export class KvClient {
    * consistent view, pass the `revision` of the first page when reading the following pages.
    */
   list(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvEntry>> {
+    warnOfUnknown("KvClient.list", options, LIST_NAMES);
     return typeof range !== "object" && !needsRange(options)
       ? this.#list(listRequest(range, options, false, false), this.#calls.responses.list, options)
       : this.#page(rangeOf(range, options), options, "entries", this.#calls.responses.entries);
@@ -329,6 +353,7 @@ export class KvClient {
 
   /** Like `list`, but returns only keys and their kinds. */
   listKeys(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvKey>> {
+    warnOfUnknown("KvClient.listKeys", options, LIST_NAMES);
     return typeof range !== "object" && !needsRange(options)
       ? this.#list(
           listRequest(range, options, true, false),
@@ -340,6 +365,7 @@ export class KvClient {
 
   /** Counts the nodes in a range. The server scans the range, unless it is the direct children of one directory. */
   count(range: string | KeyRange, options?: CountOptions): Promise<CountResponse> {
+    warnOfUnknown("KvClient.count", options, COUNT_NAMES);
     if (typeof range !== "object" && !needsRange(options)) {
       return this.#list(
         listRequest(range, options, false, true),
@@ -359,6 +385,7 @@ export class KvClient {
    * exceeds the current revision + 1. Not available for the cluster metadata.
    */
   compact(revision: number, options?: KvCallOptions): Promise<number> {
+    warnOfUnknown("KvClient.compact", options, KV_CALL_NAMES);
     const isRevision = Number.isSafeInteger(revision) && revision >= 0;
     return this.#calls.call(
       isRevision
@@ -381,6 +408,7 @@ export class KvClient {
    * retains their changes until they are sent, unless a watch lags too far or `compact` passes it.
    */
   keepHistory(limits: Partial<HistoryLimits> = {}, options?: KvCallOptions): Promise<KeptHistory> {
+    warnOfUnknown("KvClient.keepHistory", options, KV_CALL_NAMES);
     return this.#calls.call(
       badLimits(limits),
       KvCommand.keep,
@@ -398,6 +426,7 @@ export class KvClient {
    * with DT_KV_COMPACTED, which includes `oldestRevision`, if `from` has been compacted.
    */
   watch(key: string, options?: WatchOptions): Promise<KvWatch> {
+    warnOfUnknown("KvClient.watch", options, WATCH_NAMES);
     const error = badWatch(key, options);
     if (error === null) {
       return this.#watches.begin(key, options);
@@ -420,7 +449,10 @@ export class KvClient {
     operation: TxnPut | TxnMkdir | TxnDelete,
     options: KvCallOptions | undefined,
   ): Promise<number> {
-    const { results, revision } = await this.txn({ success: [operation] }, options);
+    const { results, revision } = await this.txn(
+      { success: [operation] },
+      options && pickKnown(options, KV_CALL_NAMES),
+    );
     return isDone(results[0]) ? revision : 0;
   }
 
@@ -430,7 +462,10 @@ export class KvClient {
     options: KvCallOptions,
     nothing: T,
   ): Promise<Replaced<T>> {
-    const { results, revision } = await this.txn({ success: [operation] }, options);
+    const { results, revision } = await this.txn(
+      { success: [operation] },
+      options && pickKnown(options, KV_CALL_NAMES),
+    );
     const [result] = results;
     const previous = result !== undefined && "previous" in result ? result.previous : nothing;
     return { revision: isDone(result) ? revision : 0, previous: previous as T };

@@ -1,4 +1,4 @@
-import { isRecord } from "@dt/codec/internal";
+import { isRecord, warnOfUnknown } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { malformed, rejection } from "../client/client-check.ts";
 import type { RevisionOptions } from "../client/client-options.ts";
@@ -206,8 +206,10 @@ export class Releases {
   async preview(
     seen: ReleaseState,
     proposal: PublishProposal | Assignment = {},
-    { reveal = false }: { readonly reveal?: boolean | undefined } = {},
+    options: { readonly reveal?: boolean | undefined } = {},
   ): Promise<Preview> {
+    warnOfUnknown("Releases.preview", options, { reveal: true });
+    const { reveal = false } = options;
     const isNew = !("rules" in proposal);
     const assignment = besideRollout(
       seen.current,

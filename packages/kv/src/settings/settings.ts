@@ -1,6 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { ignore, is, isError, isStandardSchema } from "@dt/codec/internal";
+import {
+  ignore,
+  is,
+  isError,
+  isStandardSchema,
+  warnOfUnknown,
+  type OptionNames,
+} from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { checker, KvError } from "../errors.ts";
 import { thisInstance } from "../releases/records/canary-rule.ts";
@@ -18,6 +25,17 @@ import {
   type Wave,
 } from "./settings-loader.ts";
 import type { SettingsOptions } from "./settings-options.ts";
+
+const SETTINGS_NAMES: OptionNames<SettingsOptions<never>> = {
+  schema: true,
+  namespace: true,
+  releases: true,
+  instance: true,
+  file: true,
+  timeoutMs: true,
+  staleMs: true,
+  onProblem: true,
+};
 
 /** The maximum delay of a timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
@@ -104,6 +122,7 @@ export class Settings<T> {
 
   /** `loader` is for `dt config`, and can change in any release. */
   constructor(kv: KvClient, options: SettingsOptions<T>, loader?: SettingsLoader<T>) {
+    warnOfUnknown("Settings", options, SETTINGS_NAMES);
     checker.check(options, RULES);
     const { file, namespace, releases = false } = options;
     const namespaces = typeof namespace === "string" ? [namespace] : namespace;

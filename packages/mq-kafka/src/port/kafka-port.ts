@@ -1,9 +1,16 @@
 import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
-import { asError } from "@dt/codec/internal";
+import { asError, warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { PortListener } from "@dt/rpc/internal";
 import type { KafkaHost } from "../kafka-host.ts";
 import { KafkaConnection } from "./kafka-connection.ts";
+
+const KAFKA_PORT_NAMES: OptionNames<KafkaPortOptions> = {
+  tls: true,
+  maxConnections: true,
+  maxRequestBytes: true,
+  onError: true,
+};
 
 /** Options of the `KafkaPort` constructor. */
 export interface KafkaPortOptions {
@@ -24,6 +31,7 @@ export class KafkaPort extends PortListener {
   readonly #onError: (error: Error, address: string) => void;
 
   constructor(host: KafkaHost, options: KafkaPortOptions = {}) {
+    warnOfUnknown("KafkaPort", options, KAFKA_PORT_NAMES);
     const { tls, maxConnections = 10_000, maxRequestBytes = 32 << 20, onError } = options;
     super(tls, maxConnections, (socket) => void this.#serve(socket));
     this.#host = host;

@@ -1,4 +1,4 @@
-import { definedFields } from "@dt/codec/internal";
+import { definedFields, warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { CONFIG_GROUP_ID, ServerError, ClusterAdmin, type ClusterAdminOptions } from "@dt/cluster";
 import {
   countReplicas,
@@ -41,6 +41,13 @@ import {
   topicKey,
   type TopicEntry,
 } from "./topic-entry.ts";
+
+const NEW_TOPIC_NAMES: OptionNames<NewTopic> = {
+  name: true,
+  partitions: true,
+  replicas: true,
+  options: true,
+};
 
 /** A topic in the cluster metadata. */
 export interface ListedTopic {
@@ -254,6 +261,7 @@ export class TopicAdmin {
 
   /** Creates a topic. Resolves when every partition has a leader. */
   async create(topic: NewTopic): Promise<TopicEntry> {
+    warnOfUnknown("TopicAdmin.create", topic, NEW_TOPIC_NAMES);
     const { name } = topic;
     return this.#create(topic).catch(nameDenial("create", name));
   }
@@ -363,6 +371,7 @@ export class TopicAdmin {
    * effect when this resolves.
    */
   alter(name: string, change: TopicChange): Promise<TopicEntry> {
+    warnOfUnknown("TopicAdmin.alter", change, { partitions: true, replicas: true, options: true });
     return this.#alter(name, change).catch(nameDenial("alter", name));
   }
 
@@ -535,8 +544,10 @@ export class TopicAdmin {
   /** Returns the offsets and size of each partition, as reported by its leader. `withDisk` adds `diskBytes`. */
   summaries(
     { groups }: TopicEntry,
-    { withDisk = false }: { readonly withDisk?: boolean } = {},
+    options: { readonly withDisk?: boolean } = {},
   ): Promise<PartitionSummary[]> {
+    warnOfUnknown("TopicAdmin.summaries", options, { withDisk: true });
+    const { withDisk = false } = options;
     return Promise.all(groups.map((groupId) => this.#summary(groupId, withDisk)));
   }
 

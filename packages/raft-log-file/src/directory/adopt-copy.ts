@@ -1,3 +1,4 @@
+import { warnOfUnknown } from "@dt/codec/internal";
 import type { FileSystem } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
@@ -30,6 +31,7 @@ export async function adoptCopy(
     lock: (path) => DirectoryLock.acquire(path),
   },
 ): Promise<void> {
+  warnOfUnknown("adoptCopy", deps, { fileSystem: true, lock: true });
   await requireStored(dataDirectory, deps.fileSystem);
   const lock = await deps.lock(dataDirectory);
   try {

@@ -1,5 +1,11 @@
 import { dirname, join, resolve } from "node:path";
-import { definedFields, is, errorCodeOf } from "@dt/codec/internal";
+import {
+  definedFields,
+  is,
+  errorCodeOf,
+  warnOfUnknown,
+  type OptionNames,
+} from "@dt/codec/internal";
 import { migrateBundles } from "../bundles/migrate-bundles.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { DirectoryLog } from "./directory-log.ts";
@@ -30,6 +36,13 @@ import { FileSnapshotStore } from "../snapshot/file-snapshot-store.ts";
 import type { SnapshotStoreOptions } from "../snapshot/snapshot-options.ts";
 import { type JournalReport, replayJournal } from "../journal/replay-journal.ts";
 import { SharedJournal, type SharedJournalOptions } from "../journal/shared-journal.ts";
+
+const DATA_DIRECTORY_NAMES: OptionNames<DataDirectoryOptions> = {
+  path: true,
+  clusterId: true,
+  nodeId: true,
+  historyId: true,
+};
 
 /** The location and owner of a data directory. */
 export interface DataDirectoryOptions {
@@ -108,6 +121,8 @@ export class DataDirectory {
     options: DataDirectoryOptions,
     deps: Partial<DataDirectoryDeps> = {},
   ): Promise<DataDirectory> {
+    warnOfUnknown("DataDirectory.open", deps, { fileSystem: true, lock: true, journal: true });
+    warnOfUnknown("DataDirectory.open", options, DATA_DIRECTORY_NAMES);
     checker.check(options, RULES);
     const { clusterId, nodeId, historyId = null } = options;
     const {

@@ -50,7 +50,7 @@ export async function openInMemory(path: string, base: FileSystem): Promise<Read
   };
   const { clusterId, nodeId } = await requireIdentity(path, base);
   if (await isCopy(path, base)) {
-    await adoptCopy(path, deps);
+    await adoptCopy(path, { fileSystem: deps.fileSystem, lock: deps.lock });
   }
   const data = await DataDirectory.open({ path, clusterId, nodeId }, deps);
   const close = (): Promise<void> => data.close();

@@ -1,4 +1,10 @@
-import { is, encodeNothing, parseAddresses } from "@dt/codec/internal";
+import {
+  is,
+  encodeNothing,
+  parseAddresses,
+  warnOfUnknown,
+  type OptionNames,
+} from "@dt/codec/internal";
 import type { ClientTls, Channel, Decode, Encode, Responses, ServiceDefinition } from "@dt/rpc";
 import { checker, RaftError } from "../errors.ts";
 import type { SnapshotTaken, StatusReply } from "../gen/raft.ts";
@@ -37,6 +43,42 @@ import type {
 } from "./stream/stream-options.ts";
 import type { GivenMethod } from "./stream/stream-method.ts";
 import { NewestHistory } from "./discovery/newest-history.ts";
+
+const REMEDIES = { auth: "pass it in rpc", tls: "pass it in rpc" };
+
+const STREAM_NAMES: OptionNames<StreamOptions> = {
+  timeoutMs: true,
+  reopenMs: true,
+  signal: true,
+  anyMember: true,
+  metadata: true,
+  minSilenceMs: true,
+  toError: true,
+};
+const CALL_NAMES: OptionNames<CallOptions> = {
+  timeoutMs: true,
+  signal: true,
+  idempotent: true,
+  session: true,
+  anyMember: true,
+  metadata: true,
+  toError: true,
+  isEarlyRejection: true,
+  slowCode: true,
+  minSilenceMs: true,
+  onResponse: true,
+  onAnswer: true,
+  describe: true,
+};
+const RAFT_CLIENT_NAMES: OptionNames<RaftClientOptions> = {
+  endpoints: true,
+  timeoutMs: true,
+  refreshMs: true,
+  maxWaitingCalls: true,
+  zone: true,
+  historyStartMs: true,
+  rpc: true,
+};
 
 const ALL_GROUPS: ReadonlySet<number> = new Set();
 const REFRESH_MS = 5000;
@@ -93,6 +135,7 @@ export class RaftClient {
   readonly #watch: MemberWatch;
 
   constructor(options: RaftClientOptions) {
+    warnOfUnknown("RaftClient", options, RAFT_CLIENT_NAMES, REMEDIES);
     checker.check(options, RULES);
     this.#timeoutMs = options.timeoutMs ?? 10_000;
     this.#hasLargeFrames = (options.rpc?.maxFrameBytes ?? Infinity) >= GATHERED_FRAME_BYTES;
@@ -185,6 +228,7 @@ export class RaftClient {
     decode: Decode<T>,
     options?: CallOptions,
   ): Promise<T> {
+    warnOfUnknown("RaftClient.call", options, CALL_NAMES);
     const timeoutMs = options?.timeoutMs ?? this.#timeoutMs;
     if (Number.isNaN(timeoutMs)) {
       return Promise.reject(invalidTimeout());
@@ -274,6 +318,7 @@ export class RaftClient {
     request: (last: never) => unknown,
     options: StreamOptions = {},
   ): Responses<unknown> {
+    warnOfUnknown("RaftClient.stream", options, STREAM_NAMES);
     const next = request as (last: unknown) => unknown;
     return this.#streams.open(method, groupId, next, options, this.#timeoutMs);
   }

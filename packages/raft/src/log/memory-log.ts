@@ -1,4 +1,4 @@
-import { CodedError, bisect } from "@dt/codec/internal";
+import { CodedError, bisect, warnOfUnknown } from "@dt/codec/internal";
 import {
   FIRST_INCARNATION,
   laterEnd,
@@ -58,6 +58,7 @@ export class MemoryLog implements RaftLog {
   #isOpen = false;
 
   constructor(options: MemoryLogOptions = {}) {
+    warnOfUnknown("MemoryLog", options, { defer: true });
     this.#defer = options.defer ?? queueMicrotask;
   }
 

@@ -1,5 +1,5 @@
 import { randomBytes, randomInt } from "node:crypto";
-import { definedFields } from "@dt/codec/internal";
+import { definedFields, warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { Dispatcher, NodeClock, type Clock } from "@dt/fiber";
 import {
   DEFAULTS,
@@ -71,6 +71,56 @@ import { failRequest } from "./handlers/request-failure.ts";
 import { addSessionCommands } from "./handlers/session-commands.ts";
 import { ageCapabilities, HistoryFence } from "./handshake/history-fence.ts";
 
+const REMEDIES = {
+  auth: "pass it in rpcServer and rpcClient",
+  tls: "pass it in rpcServer and rpcClient",
+};
+
+const SERVED_GROUP_NAMES: OptionNames<ServedGroup<never>> = {
+  groupId: true,
+  incarnation: true,
+  members: true,
+  commands: true,
+  stateMachine: true,
+  log: true,
+  snapshots: true,
+  witness: true,
+  options: true,
+  firstLeader: true,
+  assumedLevel: true,
+  firstTerm: true,
+  rebuildPeers: true,
+  onMemberChange: true,
+  onFailed: true,
+  onLeading: true,
+  onApplied: true,
+};
+const RAFT_SERVER_CONFIG_NAMES: OptionNames<RaftServerConfig> = {
+  clusterId: true,
+  nodeId: true,
+  members: true,
+  listen: true,
+  advertise: true,
+  stores: true,
+  rpcServer: true,
+  rpcClient: true,
+  isMember: true,
+  cluster: true,
+  zone: true,
+  leaderPriority: true,
+  failoverBehindProxy: true,
+  probeMtu: true,
+  maxSnapshotSends: true,
+  maxSnapshotReceives: true,
+};
+const RAFT_SERVER_DEPS_NAMES: OptionNames<RaftServerDeps> = {
+  clock: true,
+  clusterClock: true,
+  logger: true,
+  interceptors: true,
+  meter: true,
+};
+
 /** The cache of entries gets at most this much beside the clients' memory budget. */
 const CACHE_SHARE = 1 / 8;
 
@@ -134,6 +184,8 @@ export class RaftServer {
 
   /** Throws DT_RAFT_OPTIONS listing every problem of the member list. */
   constructor(config: RaftServerConfig, deps: RaftServerDeps = {}) {
+    warnOfUnknown("RaftServer", deps, RAFT_SERVER_DEPS_NAMES);
+    warnOfUnknown("RaftServer", config, RAFT_SERVER_CONFIG_NAMES, REMEDIES);
     checkMemberList(config);
     checkMembers(config.nodeId, config.members);
     checkSettings(config);
@@ -230,6 +282,7 @@ export class RaftServer {
    * in the meantime, or with DT_RAFT_OPTIONS if the options are invalid or the id is in use.
    */
   async addGroup<R>(served: ServedGroup<R>): Promise<RaftGroup<R>> {
+    warnOfUnknown("RaftServer.addGroup", served, SERVED_GROUP_NAMES);
     checkParts(served);
     const { groupId, incarnation, members = [] } = served;
     const options = resolveGroupOptions(served.options);
@@ -265,6 +318,7 @@ export class RaftServer {
    * caught up to that position, it does not lead, and it does not vote for a node with a shorter log.
    */
   async removeGroup(groupId: number, options: RemoveOptions = {}): Promise<void> {
+    warnOfUnknown("RaftServer.removeGroup", options, { keepData: true, drainMs: true });
     const { keepData = false, drainMs = 1000 } = options;
     checkDrainTime(drainMs);
     await this.#hosted.get(groupId)?.remove(keepData, drainMs);

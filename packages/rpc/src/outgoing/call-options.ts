@@ -1,4 +1,4 @@
-import { is } from "@dt/codec/internal";
+import { is, type OptionNames, warnOfUnknown } from "@dt/codec/internal";
 import { checker, checkSpelling } from "../util/option-check.ts";
 import type { CallParent } from "./call-parent.ts";
 import type { Metadata } from "../wire/metadata.ts";
@@ -34,7 +34,17 @@ export const NO_OPTIONS: MethodCallOptions = Object.freeze({});
 
 const CALL_OPTIONS = ["timeoutMs", "signal", "parent", "waitForConnection"];
 
-/** Throws DT_RPC_OPTIONS with every problem. Unrelated properties are allowed. */
+const CALL_NAMES: OptionNames<MethodCallOptions> = {
+  timeoutMs: true,
+  signal: true,
+  parent: true,
+  waitForConnection: true,
+  metadata: true,
+};
+const REQUEST_NAMES = { ...CALL_NAMES, groupId: true };
+const REMEDIES = { headers: "use metadata", groupId: "pass it to createClient" };
+
+/** Throws DT_RPC_OPTIONS with every problem. An unrelated property causes only a warning. */
 export function checkCallOptions(options: MethodCallOptions, known: readonly string[] = []): void {
   if (options === NO_OPTIONS) {
     return;
@@ -53,4 +63,5 @@ export function checkCallOptions(options: MethodCallOptions, known: readonly str
     }
   }
   checker.reject(problems);
+  warnOfUnknown("a call", options, known.length > 0 ? REQUEST_NAMES : CALL_NAMES, REMEDIES);
 }

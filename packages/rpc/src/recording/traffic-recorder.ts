@@ -1,7 +1,7 @@
 // Hot path while recording: per request and response. No closures, no promises per message.
 import { open, type FileHandle } from "node:fs/promises";
 import { ByteWriter, utf8Length } from "@dt/codec";
-import { is, isError } from "@dt/codec/internal";
+import { is, isError, warnOfUnknown } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { Kind, remainingMicros } from "../wire/frame.ts";
 import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame.ts";
@@ -85,6 +85,7 @@ export class TrafficRecorder implements RequestInterceptor {
   }
 
   constructor(sink: RecordingSink, options: TrafficRecorderOptions = {}) {
+    warnOfUnknown("TrafficRecorder", options, { maxBufferBytes: true, recordMetadata: true });
     const maxBufferBytes = options.maxBufferBytes ?? MAX_BUFFER_BYTES;
     const writable = is.shape({ write: is.func, close: is.func });
     checker.check(

@@ -31,7 +31,7 @@ const CREATE_CLIENT = {
     "a client, a pool or a connection",
     (value: object) => is.object(value, "", []) && ("connection" in value || "streams" in value),
   ),
-  options: openOptions(CLIENT_OPTIONS, "options."),
+  options: openOptions(CLIENT_OPTIONS, "options.", is.object, ["metadata"]),
 };
 
 /** Throws DT_RPC_OPTIONS if the arguments of `addService` are invalid or in the wrong order. */

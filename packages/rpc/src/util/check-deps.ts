@@ -23,7 +23,7 @@ export const LOGGER: Rule = is.shape(LEVELS, (value, name, problems) => {
 });
 
 const INTERCEPTOR: Rule = (value, name, problems) =>
-  openOptions(HOOKS, `${name}.`, is.objectOrClass)(value, name, problems);
+  openOptions(HOOKS, `${name}.`, is.objectOrClass, null)(value, name, problems);
 
 const COMMON_DEPS = {
   logger: is.nullable(LOGGER),
@@ -31,10 +31,15 @@ const COMMON_DEPS = {
   onHandshake: CALLBACK,
 };
 
+const INTERNAL_DEPS = ["capabilities", "gateway", "tunnelTarget"];
+
 /** Checks the second constructor argument of a server or client. Throws DT_RPC_OPTIONS. */
 export function checkDeps(deps: unknown, others: Rules = {}): void {
   const name = "the second argument";
-  checker.check({ [name]: deps }, { [name]: openOptions({ ...COMMON_DEPS, ...others }) });
+  checker.check(
+    { [name]: deps },
+    { [name]: openOptions({ ...COMMON_DEPS, ...others }, "", is.object, INTERNAL_DEPS) },
+  );
 }
 
 function callbacks(...names: readonly string[]): Rules {

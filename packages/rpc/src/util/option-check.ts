@@ -1,4 +1,11 @@
-import { checkFields, is, OptionChecker, type Rule, type Rules } from "@dt/codec/internal";
+import {
+  checkFields,
+  is,
+  OptionChecker,
+  type Rule,
+  type Rules,
+  warnOfUnknown,
+} from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 
 /** Throws DT_RPC_OPTIONS. */
@@ -15,13 +22,27 @@ export const MAX_MS: number = 2 ** 31 - 1;
 export const ANY: Rule = () => true;
 export const CALLBACK: Rule = is.nullable(is.func);
 
-/** An options object that may have other names too, unless one is a misspelling of a known name. */
-export function openOptions(rules: Rules, prefix: string = "", kind: Rule = is.object): Rule {
+/**
+ * An options object. A misspelling of a known name is a problem, and any other unknown name causes a warning. `later` has the names that
+ * are newer than that check, so that it rejects no released program. With null, the object may have any other names.
+ */
+export function openOptions(
+  rules: Rules,
+  prefix: string = "",
+  kind: Rule = is.object,
+  later: readonly string[] | null = [],
+): Rule {
   return (value, name, problems) => {
     if (!kind(value, name, problems)) {
       return false;
     }
     checkSpelling(value as object, Object.keys(rules), problems, prefix);
+    if (later !== null && problems.length === 0) {
+      const known = Object.fromEntries(
+        [...Object.keys(rules), ...later].map((key) => [key, true] as const),
+      );
+      warnOfUnknown("dt/rpc", value as object, known);
+    }
     return checkFields(value, rules, problems, prefix);
   };
 }

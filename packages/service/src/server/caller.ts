@@ -1,6 +1,5 @@
 // Hot path: per call. Bench: apps/bench service.
-import { identitySet } from "@dt/cluster/internal";
-import { is } from "@dt/codec/internal";
+import { IDENTITIES, identitySet } from "@dt/cluster/internal";
 import { type IncomingRequest, type Metadata, ServiceError, Status } from "@dt/rpc";
 import { CALLER_MARK, MAX_CALLER_LENGTH } from "../definition/description.ts";
 import { checker, INPUT, Rejection } from "../errors.ts";
@@ -63,13 +62,6 @@ export class Gateways {
     return caller;
   }
 }
-
-/** The rule for a list of logins. */
-export const IDENTITIES: ReturnType<typeof is.matching> = is.matching(
-  'an array of logins such as "scram:web"',
-  (list: unknown) =>
-    Array.isArray(list) && list.every((each) => typeof each === "string" && /^[a-z]+:/u.test(each)),
-);
 
 function parse(json: string): unknown {
   try {

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { GroupKind } from "@dt/cluster";
-import { is } from "@dt/codec/internal";
+import { is, warnOfUnknown } from "@dt/codec/internal";
 import type { Logger, RaftGroup } from "@dt/raft";
 import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
@@ -32,6 +32,7 @@ export function serviceKind(
   logger: Logger = DEFAULT_LOGGER,
   options: GatewayOptions & WatchdogOptions = {},
 ): GroupKind<Buffer> {
+  warnOfUnknown("serviceKind", options, { gateways: true, maxBlockMs: true });
   const gateways = new Gateways(options.gateways ?? []);
   checker.check(options, {
     maxBlockMs: is.optional(is.integer(1000)),

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
+import { warnOfUnknown } from "@dt/codec/internal";
 import type { Logger } from "@dt/raft";
 import { Rejection } from "../errors.ts";
 import { type Connection, CONNECTIONS, loadSqlite } from "./connection.ts";
@@ -54,6 +55,7 @@ export function importDatabase(
   path: string,
   options: { readonly rejectTimeZones?: boolean | undefined } = {},
 ): (db: Database) => void {
+  warnOfUnknown("importDatabase", options, { rejectTimeZones: true });
   const migration = (db: Database): void => {
     const connection = CONNECTIONS.get(db);
     const exact = connection?.hasExactLevel === true ? connection : null;

@@ -65,5 +65,7 @@ function credentialsOf(login: CredentialSource): ClientCredentials {
   if (login.kind === "scram") {
     return scramCredentials(login.user, login.password);
   }
-  return login.kind === "token" ? tokenCredentials(login.token, login) : certificateCredentials();
+  return login.kind === "token"
+    ? tokenCredentials(login.token, { allowPlaintext: login.allowPlaintext })
+    : certificateCredentials();
 }

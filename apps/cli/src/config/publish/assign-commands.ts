@@ -150,7 +150,7 @@ async function assign(
 ): Promise<void> {
   const { terminal } = context;
   const preview = await readReleases(context, namespace, options, (releases) =>
-    releases.preview(seen, next, options),
+    releases.preview(seen, next, { reveal: options.reveal }),
   );
   warnOfDeniedMarks(terminal, options.reveal ? [] : [seen]);
   // A second rollout is rejected, and ends nothing.

@@ -160,7 +160,7 @@ function plan(
   return readReleases(context, namespace, options, async (releases, seen) => {
     const proposal = { ...(await propose(releases, seen)), only };
     const values = proposal.values ?? seen.values;
-    const preview = await releases.preview(seen, proposal, options);
+    const preview = await releases.preview(seen, proposal, { reveal: options.reveal });
     const { rollout } = seen.current ?? {};
     const isResumed =
       isRolling &&

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { warnOfUnknown } from "@dt/codec/internal";
 import {
   decodeLeaseInfos,
   decodeRemaining,
@@ -18,6 +19,7 @@ import { malformed, rejection } from "../client-check.ts";
 import type { KvCallOptions } from "../client-options.ts";
 import type { GroupCalls } from "../group-calls.ts";
 import { HeldLeases, type HeldLease } from "./held-leases.ts";
+import { KV_CALL_NAMES } from "../option-names.ts";
 
 /** Options of `KvLeases.grant` and `KvLeases.hold`. */
 export interface GrantOptions extends KvCallOptions {
@@ -51,6 +53,7 @@ export class KvLeases {
 
   /** Grants a lease that the caller must renew. Resolves with its ID. */
   async grant(ttlMs: number, options?: GrantOptions): Promise<bigint> {
+    warnOfUnknown("KvLeases.grant", options, { ...KV_CALL_NAMES, id: true });
     const { id = randomId() } = options ?? {};
     await this.#calls.call(
       badId(id) ?? badTtl(ttlMs, this.#maxTtlMs),
@@ -69,6 +72,7 @@ export class KvLeases {
    * write permission on all those keys.
    */
   revoke(id: bigint, options?: KvCallOptions): Promise<number> {
+    warnOfUnknown("KvLeases.revoke", options, KV_CALL_NAMES);
     return this.#calls.call(
       badId(id),
       KvCommand.lease,
@@ -85,6 +89,7 @@ export class KvLeases {
    * lease. It requires only the IDs, and no permission.
    */
   renew(ids: readonly bigint[], options?: KvCallOptions): Promise<readonly number[]> {
+    warnOfUnknown("KvLeases.renew", options, KV_CALL_NAMES);
     return this.#calls.call(
       badIds(ids),
       KvCommand.lease,
@@ -102,6 +107,7 @@ export class KvLeases {
    * lease without keys is returned only by ID, or to a user who may read all keys.
    */
   list(ids: readonly bigint[] = [], options?: KvCallOptions): Promise<readonly LeaseInfo[]> {
+    warnOfUnknown("KvLeases.list", options, KV_CALL_NAMES);
     return this.#calls.call(
       badIds(ids),
       KvCommand.lease,

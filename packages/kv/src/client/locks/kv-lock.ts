@@ -1,3 +1,4 @@
+import { warnOfUnknown } from "@dt/codec/internal";
 import type { ValueInput } from "../../command/key-field.ts";
 import type { TxnCompare } from "../../command/txn/txn-request.ts";
 import { KvError } from "../../errors.ts";
@@ -22,6 +23,7 @@ export async function acquireLock(
   name: string,
   options?: LockOptions,
 ): Promise<KvLock> {
+  warnOfUnknown("acquireLock", options, { ttlMs: true, signal: true, value: true });
   const lock = await enter(kv, name, options, true);
   if (lock === null) {
     throw new Error("the wait for the lock ended without acquiring it");
@@ -31,6 +33,7 @@ export async function acquireLock(
 
 /** Acquires the lock without waiting. Resolves with null if another client holds it. */
 export function tryLock(kv: KvClient, name: string, options?: LockOptions): Promise<KvLock | null> {
+  warnOfUnknown("tryLock", options, { ttlMs: true, signal: true, value: true });
   return enter(kv, name, options, false);
 }
 

@@ -1,3 +1,4 @@
+import { warnOnce } from "@dt/codec/internal";
 import { JOB_RULES } from "../queue/job-options.ts";
 
 /** Options of other job queues, and those of a queue handle, with what to use instead. */
@@ -23,18 +24,6 @@ const REMEDIES: ReadonlyMap<string, string> = new Map([
 
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set(["key", "headers", "partition", "timestampMs"]);
 const UNKNOWN = "check its spelling, and that the arguments are send(value, options)";
-/** The names of ignored fields can come from a user's data, so their number is unbounded. */
-const MAX_WARNINGS = 100;
-
-const warned = new Set<string>();
-
-/** Emits a process warning, unless this process has emitted it before. */
-export function warnOnce(message: string): void {
-  if (warned.size < MAX_WARNINGS && !warned.has(message)) {
-    warned.add(message);
-    process.emitWarning(message, "MqWarning");
-  }
-}
 
 /** A send ignores unknown fields. Rejecting them would break programs that send the rows of a database. */
 export function warnOfIgnored(fields: object): void {
@@ -47,6 +36,7 @@ export function warnOfIgnored(fields: object): void {
         remedy === undefined
           ? `the unknown option ${name} is ignored; ${UNKNOWN}`
           : `the option ${name} is ignored; ${remedy}`,
+        "MqWarning",
       );
     }
   }

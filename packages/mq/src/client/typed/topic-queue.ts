@@ -1,4 +1,4 @@
-import { is } from "@dt/codec/internal";
+import { is, warnOnce } from "@dt/codec/internal";
 import { MAX_OFFSETS } from "../../command/queue.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
@@ -17,7 +17,6 @@ import { Needs, QueueSender, sentJob, type SentJob } from "../queue/queue-sender
 import type { JobOptions } from "../worker/as-job.ts";
 import type { Worker } from "../worker/worker.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
-import { warnOnce } from "./ignored-options.ts";
 import { TopicWorker } from "./readers.ts";
 import type { TypedSender } from "./typed-sender.ts";
 import type { ValueFormat } from "./value-format.ts";
@@ -141,7 +140,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
 
   #toMessage(job: QueueSendOptions & { readonly value: In }): Message {
     if ((job.runAt ?? null) !== null && (job.delayMs ?? null) !== null) {
-      warnOnce("the option runAt is ignored, because the job has delayMs");
+      warnOnce("the option runAt is ignored, because the job has delayMs", "MqWarning");
       return this.#toMessage({ ...job, runAt: undefined });
     }
     const hasId = (job.id ?? null) !== null;
@@ -149,6 +148,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     if (hasId && !isUnique(job)) {
       warnOnce(
         'a job with an id is skipped if the id was used within an hour, although send reports "added"; set unique to get the real outcome',
+        "MqWarning",
       );
     }
     return withJobOptions(this.#topic.toMessage(withoutJobOptions(job)), job);
