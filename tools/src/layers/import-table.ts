@@ -43,7 +43,7 @@ export const IMPORT_TABLE: ImportTable = {
     imports: ["codec", "rpc", "raft", "kv", "cluster"],
     importsOnlyFrom: { kv: ["topic", "broker"], cluster: ["topic", "broker"] },
   },
-  "kv-etcd": { imports: ["rpc", "kv"] },
+  "kv-etcd": { imports: ["codec", "rpc", "kv"] },
   "mq-kafka": { imports: ["codec", "rpc", "raft", "mq"] },
   // No package lists the test kit, so only tests can import it.
   "test-kit": { imports: [] },
