@@ -306,6 +306,9 @@ importers:
 
   apps/bench:
     dependencies:
+      '@dt/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
       '@dt/codec':
         specifier: workspace:^
         version: link:../../packages/codec

@@ -12,7 +12,7 @@ for (const item of pending) {
   await orders.send({ item });
 }
 
-await using worker = orders.worker("shipping", {
+await using worker = orders.queue("shipping").worker({
   retryMs: 100,
   onError: (error) => console.log(String(error)),
 });

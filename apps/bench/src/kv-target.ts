@@ -1,13 +1,8 @@
 // This file must keep its path: `dt bench turns` of another build imports it from here.
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import {
-  CONFIG_GROUP_ID,
-  startCluster,
-  type Cluster,
-  type ClusterOptions,
-  type NodeSettings,
-} from "@dt/server";
+import { startCluster, type Cluster, type ClusterOptions, type NodeSettings } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { createScratch, type Scratch } from "./harness/scratch.ts";
 import { poll } from "./harness/wait.ts";
 

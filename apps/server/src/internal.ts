@@ -36,3 +36,7 @@ export { type Grouping, byApplication, byProfile, stemOf } from "./documents/spr
 export { type Tree, type TreeProblem, countLeaves } from "./documents/tree.ts";
 export { TREE_FORMATS, type TreeFormat, writeTree } from "./documents/write-tree.ts";
 export { SERVER_PROGRAM } from "./local-cluster/node-process.ts";
+export { passwordIn, passwordLogin } from "./security/password-login.ts";
+export { nodeJson } from "./http/tree/node-json.ts";
+export { parseTxn, txnJson } from "./http/tree/txn-json.ts";
+export { MonitorDefinition } from "./gen/monitor.ts";

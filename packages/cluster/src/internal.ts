@@ -8,7 +8,13 @@ export { identitySet } from "./acl/identity-set.ts";
 export { formatAddress, parseAddress } from "./address.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
 export { problemsOf } from "./admin/cluster-status.ts";
-export { sparesOf, sparesWith as toleranceOf } from "./admin/fault-tolerance.ts";
+export {
+  sparesOf,
+  sparesWith as toleranceOf,
+  riskOfAbsence,
+  riskOfDeparture,
+  type Risk,
+} from "./admin/fault-tolerance.ts";
 export { askNodes, connectWithin, NO_GROUP, type NodeResponse } from "./admin/node-reports.ts";
 export type { BackupWriter, SavedCluster } from "./backup/backup-writer.ts";
 export { formatMembers } from "./backup/history.ts";

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { KvClient, KvRight } from "@dt/kv";
+import type { KvClient, KvPermission } from "@dt/kv";
 
 /** An authenticated identity. */
 export interface EtcdIdentity {
@@ -8,7 +8,7 @@ export interface EtcdIdentity {
 }
 
 /** A permission on keys, or `admin` for administrative requests. */
-export type EtcdPermission = KvRight | "admin";
+export type EtcdPermission = KvPermission | "admin";
 
 /** The identity and network address of a client. */
 export interface EtcdCaller {
@@ -27,7 +27,7 @@ export interface EtcdRole {
   readonly name: string;
   /** Each grant covers a key and everything below it. Write permission implies read permission. */
   readonly grants: readonly {
-    readonly right: KvRight;
+    readonly right: KvPermission;
     readonly prefix: string;
     /** The grant covers every key that starts with the prefix instead. */
     readonly isBytePrefix?: boolean | undefined;
@@ -41,10 +41,10 @@ export interface EtcdRoles {
   add(name: string): Promise<void>;
   /** Removes a role and its grants. */
   remove(name: string): Promise<void>;
-  grant(role: string, right: KvRight, prefix: string): Promise<void>;
+  grant(role: string, right: KvPermission, prefix: string): Promise<void>;
   revoke(role: string, prefix: string): Promise<void>;
   /** Sets the permission on every key that starts with an ASCII prefix. Null revokes it. Default: unsupported. */
-  setBytePrefix?(role: string, right: KvRight | null, prefix: string): Promise<void>;
+  setBytePrefix?(role: string, right: KvPermission | null, prefix: string): Promise<void>;
   /** Adds roles to a user and removes others. */
   assign(user: string, added: readonly string[], removed: readonly string[]): Promise<void>;
   /** Returns these roles with changes attributed to a client, whose permission has been checked. Default: unchanged. */

@@ -31,10 +31,23 @@ export {
   type Wave,
 } from "./settings/settings-loader.ts";
 export { hasDefaultLimits, MAX_HISTORY_BYTES } from "./store/history/history-limits.ts";
-export { changedValuesIn, updatedMsOf, valueAt } from "./store/query/values-in.ts";
+export {
+  changedValuesIn,
+  updatedMsOf,
+  valueAt,
+  type LocalValue,
+  valuesIn,
+} from "./store/query/values-in.ts";
 export { Slice, sortInSlices } from "./store/work.ts";
 export { headerOf } from "./command/header.ts";
 export { encodeTxns } from "./command/txn/txn-request.ts";
 export { observeWrites, type ObservedWrite, type OnOutcome } from "./server/observed-writes.ts";
 export { MAX_TXN_OPERATIONS } from "./command/txn/txn-numbers.ts";
 export { hasShortRevisions, historyRevision } from "./store/new-history.ts";
+export { BatchPutWalk } from "./command/write/batch-put.ts";
+export { DIRECTORY_KINDS, EntryKind, directoryCommand } from "./command/numbers.ts";
+export { watchersOf } from "./watch/watch-hub.ts";
+export { encodeDelete } from "./command/write/delete.ts";
+export { encodePut } from "./command/write/put.ts";
+export { moveRevisions, surveyTree, type TreeSurvey } from "./snapshot/revisions.ts";
+export { encodeCas } from "./command/write/cas.ts";

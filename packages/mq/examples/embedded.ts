@@ -8,7 +8,7 @@ await mq.createTopic("orders", { partitions: 3, ifNotExists: true });
 const orders = mq.topic<{ item: string }>("orders");
 await orders.send({ item: "apple" }, { key: "anna" });
 
-await using worker = orders.worker("shipping");
+await using worker = orders.queue("shipping").worker();
 await worker.run(({ key, value }) => {
   process.stdout.write(`shipped one ${value.item} to ${String(key)}\n`);
   void worker.close(); // A real worker keeps running.

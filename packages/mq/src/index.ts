@@ -90,4 +90,5 @@ export type { TopicSource } from "./server/topic-commands.ts";
 export type { TopicInfo } from "./command/topics.ts";
 export type { PartitionSummary } from "./command/describe.ts";
 
+export { MqCommand } from "./command/numbers.ts";
 export * from "./legacy.ts";

@@ -10,3 +10,26 @@ export { findHistories } from "./client/consumer/find-offset.ts";
 export { endOfHistory, historyTermOf } from "./history.ts";
 export { PRIORITIES, UNIQUE_POLICIES } from "./batch/job-headers.ts";
 export type { ScheduledJobOptions } from "./client/queue/job-options.ts";
+export { PartitionState } from "./partition/partition-state.ts";
+export {
+  decodeJson,
+  encodeJson,
+  type CommitReply,
+  type DeleteReply,
+  type GroupDescription,
+} from "./group/group-request.ts";
+export { partitionName, readPartitionName } from "./group/assign.ts";
+export { CoordinatorState } from "./group/coordinator-state.ts";
+export { decodeSummary } from "./command/describe.ts";
+export { decodeOffset, encodeOffset } from "./command/offset.ts";
+export {
+  MAX_FETCH_PARTS,
+  PartOutcome,
+  decodeFetchReply,
+  encodeFetch,
+  type Fetched,
+} from "./command/fetch.ts";
+export { subscribedTopics, topicsOfGroup } from "./group/group-permissions.ts";
+export { type ClassicRequest } from "./group/classic-requests.ts";
+export { type JoinResponse, type SyncResponse } from "./group/classic-group.ts";
+export { encodeFind } from "./command/find.ts";

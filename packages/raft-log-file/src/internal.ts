@@ -20,4 +20,4 @@ export {
   writeFrom,
   writeText,
 } from "./fs/file-io.ts";
-export { ADOPTED_STARTS } from "./directory/adopt-copy.ts";
+export { ADOPTED_STARTS, isCopy } from "./directory/adopt-copy.ts";

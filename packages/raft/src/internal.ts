@@ -2,7 +2,7 @@
 export { CONNECT_DEFAULTS, openWithClient, whenConnected } from "./client/connect-client.ts";
 export { canReplay, loadStore, replayLog } from "./node/recovery/replay-log.ts";
 export { nameCommands } from "./transport/wire/command-names.ts";
-export { pooledBytes } from "./entry/batch-memory.ts";
+export { pooledBytes, BatchMemory } from "./entry/batch-memory.ts";
 export {
   DiscardedEntryError,
   historyTerm,
@@ -20,3 +20,9 @@ export { relabelSnapshot } from "./node/snapshots/envelope.ts";
 export { snapshotOf, snapshotPauseOf } from "./node/objects/object-snapshot.ts";
 export { restoreValue } from "./node/objects/restore-value.ts";
 export { classOf, problemOf, StateCheck } from "./node/objects/state-check.ts";
+export { InputKind } from "./core/input.ts";
+export { RaftCore } from "./core/raft-core.ts";
+export { readLevel } from "./entry/level-payload.ts";
+export { renewSnapshot, type RenewState } from "./node/recovery/renew-snapshot.ts";
+export { renewEntries } from "./node/recovery/renew-entries.ts";
+export { addLocateCommand } from "./transport/handlers/locate.ts";

@@ -1,4 +1,4 @@
-import { KNOWN_LEVEL } from "@dt/raft";
+import { KNOWN_FEATURE_LEVEL } from "@dt/raft";
 import { settle } from "./checks/convergence.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { damageDisk } from "./cluster/damage.ts";
@@ -58,7 +58,7 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
     hostService(cluster);
   }
   const nemesis = new Nemesis(cluster, faults);
-  cluster.maxLevel = procedures.includes("level") ? KNOWN_LEVEL - 1 : undefined;
+  cluster.maxLevel = procedures.includes("level") ? KNOWN_FEATURE_LEVEL - 1 : undefined;
   world.tell(`${workloads.join()} on ${JSON.stringify(cluster.layout)}`);
   await (random.chance(0.3)
     ? nemesis.aimAt(() => install(cluster, random))

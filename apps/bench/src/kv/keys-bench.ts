@@ -1,6 +1,6 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { CONFIG_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvTarget } from "../kv-target.ts";

@@ -1,5 +1,5 @@
 import { verifyLogs } from "@dt/raft-log-file";
-import { CONFIG_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 
 export interface LogComparison {
   /** The number of entries that are byte-identical on all replicas. */

@@ -1,5 +1,6 @@
 import { RaftAdmin, type Member } from "@dt/raft";
-import { CONFIG_GROUP_ID, type Cluster, type ClusterNode } from "@dt/server";
+import { type Cluster, type ClusterNode } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { KvTarget } from "../kv-target.ts";
 import type { Scalar } from "../harness/report.ts";
 import { pause } from "../harness/wait.ts";

@@ -3,7 +3,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { TopicAdmin } from "@dt/server";
+import { TopicAdmin } from "@dt/mq/broker";
 import { throughputOnly } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
 import { rounded, sum } from "../harness/statistics.ts";

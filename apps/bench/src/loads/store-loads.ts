@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { CONFIG_GROUP_ID, GroupAdmin } from "@dt/server";
+import { CONFIG_GROUP_ID, GroupAdmin } from "@dt/cluster";
 import { createScratch } from "../harness/scratch.ts";
 import { EtcdTarget } from "../peers/etcd-target.ts";
 import { REDIS_PROGRAM, RedisTarget } from "../peers/redis-target.ts";

@@ -1,7 +1,9 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { ClusterAdmin, CONFIG_GROUP_ID, TopicAdmin, type Cluster } from "@dt/server";
+import { type Cluster } from "@dt/server";
 import { simulateLinks } from "@dt/server/internal";
+import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
+import { TopicAdmin } from "@dt/mq/broker";
 import { runClosedLoop, type LoopResult, type Operation } from "../harness/closed-loop.ts";
 import { common, type Workload } from "../harness/workload.ts";
 import { timing } from "../harness/rounds.ts";

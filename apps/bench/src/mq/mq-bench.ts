@@ -1,4 +1,4 @@
-import { TopicAdmin } from "@dt/server";
+import { TopicAdmin } from "@dt/mq/broker";
 import { runClosedLoop } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvTarget, type KvTargetOptions } from "../kv-target.ts";

@@ -1,5 +1,6 @@
 import { DEFAULT_GROUP_OPTIONS, RaftAdmin } from "@dt/raft";
-import { ClusterAdmin, TopicAdmin } from "@dt/server";
+import { ClusterAdmin } from "@dt/cluster";
+import { TopicAdmin } from "@dt/mq/broker";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
 import { median } from "../harness/statistics.ts";
@@ -103,7 +104,7 @@ async function transferLeadership(
 function waitUntilHealthy({ raft }: KvTarget, groupId: number): Promise<number> {
   const admin = new ClusterAdmin(raft);
   return poll<number>(HEALTHY_TIMEOUT_MS, POLL_MS, async () => {
-    const { groups } = await admin.look().catch(() => ({ groups: [] }));
+    const { groups } = await admin.status().catch(() => ({ groups: [] }));
     const group = groups.find((each) => each.groupId === groupId);
     const isHealthy = groups.every(({ outlook }) => outlook.spare > 0);
     return group !== undefined && isHealthy

@@ -1,6 +1,6 @@
 import { EventEmitter, once } from "node:events";
 import { MqClient } from "@dt/mq";
-import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/server";
+import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
 import { describeEnvironment } from "../harness/environment.ts";
 import { runOpenLoop } from "../harness/open-loop.ts";
 import { runRounds, warmUpMs } from "../harness/rounds.ts";

@@ -2,8 +2,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { CONFIG_GROUP_ID, TopicAdmin, type NodeSettings } from "@dt/server";
+import { type NodeSettings } from "@dt/server";
 import { SERVER_PROGRAM } from "@dt/server/internal";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { TopicAdmin } from "@dt/mq/broker";
 import { PeerServers } from "../peers/peer-servers.ts";
 import type { Host } from "./hosts.ts";
 

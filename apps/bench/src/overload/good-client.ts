@@ -1,7 +1,7 @@
 import { KvClient } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
-import { CONFIG_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { runOpenLoop } from "../harness/open-loop.ts";
 import type { Figures } from "../harness/report.ts";
 import { codeOf, count, type Outcomes } from "./outcomes.ts";

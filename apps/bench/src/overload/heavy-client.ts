@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { CONFIG_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { announce } from "../harness/announce.ts";
 import { pause } from "../harness/wait.ts";
 import { HOST, type Ports } from "./capped-cluster.ts";

@@ -2,7 +2,8 @@ import { zstdCompressSync } from "node:zlib";
 import { KvClient, type BatchPutResult, type BatchResult, type Txn } from "@dt/kv";
 import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { CONFIG_GROUP_ID, GroupAdmin, TopicAdmin, type TopicEntry } from "@dt/server";
+import { CONFIG_GROUP_ID, GroupAdmin } from "@dt/cluster";
+import { TopicAdmin, type TopicEntry } from "@dt/mq/broker";
 import { HOST, type Ports } from "./capped-cluster.ts";
 import { GOOD_TOPIC } from "./good-client.ts";
 import {

@@ -1,5 +1,5 @@
-import { CONFIG_GROUP_ID } from "@dt/server";
 import { Option } from "commander";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { BenchChild } from "../harness/bench-child.ts";
 import { Workload } from "../harness/workload.ts";
 import { describeEnvironment } from "../harness/environment.ts";

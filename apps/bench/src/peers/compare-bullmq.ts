@@ -74,7 +74,7 @@ async function measureOurs(options: CompareBullMqOptions): Promise<Run> {
   await mq.createTopic("jobs");
   const topic = mq.topic<Payload>("jobs");
   const load = new JobLoad(options);
-  await using worker = topic.worker("bench");
+  await using worker = topic.queue("bench").worker();
   const running = worker.run(({ value }) => load.handle(value), { concurrency });
   const queue = topic.queue("bench");
   let sent = 0;

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { TopicAdmin } from "@dt/server";
+import { TopicAdmin } from "@dt/mq/broker";
 import type { Operation } from "../harness/closed-loop.ts";
 import { compareRounds, measureLoop, type Comparison, type Run } from "./comparison.ts";
 import { KvTarget } from "../kv-target.ts";

@@ -1,7 +1,8 @@
 import { randomBytes } from "node:crypto";
-import { makeScramSecret, saslPrep, tokenDigest } from "@dt/rpc";
-import { passwordIn } from "@dt/server";
+import { makeScramSecret, tokenDigest } from "@dt/rpc";
 import type { Command } from "commander";
+import { saslPrep } from "@dt/rpc/internal";
+import { passwordIn } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { readInput } from "../input.ts";
 import { askSecrets, canAsk } from "../prompt.ts";

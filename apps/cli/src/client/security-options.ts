@@ -9,8 +9,8 @@ import {
   type ClientOptions,
   type ClientTls,
 } from "@dt/rpc";
-import { passwordLogin } from "@dt/server";
 import type { Command } from "commander";
+import { passwordLogin } from "@dt/server/internal";
 import type { Terminal } from "../terminal.ts";
 import { usageError, fileError } from "../cli-error.ts";
 

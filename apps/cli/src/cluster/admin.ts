@@ -3,9 +3,9 @@ import {
   type AdminStep,
   type ClusterAdminOptions,
   type ClusterStatus,
-  type Risk,
 } from "@dt/cluster";
 import { Option, type Command } from "commander";
+import type { Risk } from "@dt/cluster/internal";
 import { positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";

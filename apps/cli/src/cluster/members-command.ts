@@ -1,5 +1,5 @@
-import { ClusterAdmin, CONFIG_GROUP_ID, riskOfDeparture } from "@dt/cluster";
-import { askNodes, formatAddress, type TimeLimit } from "@dt/cluster/internal";
+import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
+import { askNodes, formatAddress, type TimeLimit, riskOfDeparture } from "@dt/cluster/internal";
 import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
@@ -170,7 +170,7 @@ async function remove(context: CliContext, nodeId: number, options: ConfirmOptio
     await warn(
       context,
       "after this change",
-      riskOfDeparture(await admin.look(), nodeId, null),
+      riskOfDeparture(await admin.status(), nodeId, null),
       options.yes,
     );
     await admin.replaceNode(nodeId, null);

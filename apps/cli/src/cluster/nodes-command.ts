@@ -1,13 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  ClusterAdmin,
-  riskOfAbsence,
-  riskOfDeparture,
-  type ClusterStatus,
-  type HostPort,
-  type NodeRow,
-} from "@dt/cluster";
-import { formatAddress } from "@dt/cluster/internal";
+import { ClusterAdmin, type ClusterStatus, type HostPort, type NodeRow } from "@dt/cluster";
+import { formatAddress, riskOfAbsence, riskOfDeparture } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
@@ -87,7 +80,7 @@ async function replaceNode(
   options: ConfirmOptions,
 ): Promise<void> {
   const clusterStatus = await withAdmin(context, options, false, async (admin) => {
-    const risk = riskOfDeparture(await admin.look(), nodeId, successor.nodeId);
+    const risk = riskOfDeparture(await admin.status(), nodeId, successor.nodeId);
     await warn(context, "after this change", risk, options.yes);
     try {
       await admin.replaceNode(nodeId, successor);
@@ -97,7 +90,7 @@ async function replaceNode(
       }
       throw error;
     }
-    return admin.look();
+    return admin.status();
   });
   await printNodes(context, options, clusterStatus);
 }
@@ -123,7 +116,7 @@ async function drainNode(
         isDrained: (node: NodeRow) => boolean,
       ): Promise<void> => {
         if (!end) {
-          const now = await admin.look();
+          const now = await admin.status();
           const ids = now.nodes.filter(isDrained).map(({ nodeId }) => nodeId);
           await warn(context, `while ${what} is stopped`, riskOfAbsence(now, ids), options.yes);
         }
@@ -146,7 +139,7 @@ async function balance(context: CliContext, options: BalanceOptions): Promise<vo
   const moves = await withAdmin(context, options, isTrial, async (admin) => {
     const made = await admin.balance({ isTrial, leadersOnly });
     if (!isTrial || made.length === 0) {
-      warnOfPlacement(context, await admin.look());
+      warnOfPlacement(context, await admin.status());
     }
     return made;
   });

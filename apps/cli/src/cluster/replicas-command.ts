@@ -40,7 +40,7 @@ async function setReplicas(
     const topics = new TopicAdmin(raft, adminOptions(context, options));
     const ids = topic === undefined ? (group ?? []) : (await topics.get(topic)).entry.groups;
     const readRows = async () =>
-      (await admin.look()).groups.filter(({ groupId }) => ids.includes(groupId));
+      (await admin.status()).groups.filter(({ groupId }) => ids.includes(groupId));
     const fragile = (await readRows())
       .filter(({ kind, replicas }) => count === 1 && replicas > 1 && kind !== "config")
       .map(({ groupId }) => groupId);
@@ -48,7 +48,7 @@ async function setReplicas(
     await (topic === undefined
       ? admin.setReplicas(ids, count)
       : topics.alter(topic, { replicas: count }));
-    warnOfPlacement(context, await admin.look(), ids);
+    warnOfPlacement(context, await admin.status(), ids);
     return readRows();
   });
   await printRows(context, options, rows);

@@ -50,7 +50,7 @@ async function takeOver(
 
 async function renewWitnesses(context: CliContext, options: AdminCommandOptions): Promise<void> {
   const rows = await withAdmin(context, options, false, async (admin) => {
-    const { groups } = await admin.look();
+    const { groups } = await admin.status();
     const pairs = groups.filter(({ hasWitness, state }) => hasWitness && state === "wanted");
     // A group that has to wait does not delay the others.
     const ends = await Promise.allSettled(

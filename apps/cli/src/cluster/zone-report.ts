@@ -58,7 +58,7 @@ export async function checkPlacement(
   try {
     await withAdmin(context, options, true, async (admin) => {
       if ((await admin.groups.topology()).nodes.size > 0) {
-        warnOfPlacement(context, await admin.look(), groupIds);
+        warnOfPlacement(context, await admin.status(), groupIds);
       }
     });
   } catch (error) {

@@ -1,4 +1,4 @@
-import { nodeJson } from "@dt/server";
+import { nodeJson } from "@dt/server/internal";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withStore, type ConnectOptions } from "../client/connect.ts";

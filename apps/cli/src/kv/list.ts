@@ -1,6 +1,5 @@
 import type { KvEntry, KvKey, ListOptions, KvPage } from "@dt/kv";
-import { nodeJson } from "@dt/server";
-import type { Store } from "@dt/server/internal";
+import { type Store, nodeJson } from "@dt/server/internal";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withStore, type ConnectOptions } from "../client/connect.ts";

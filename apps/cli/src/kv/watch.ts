@@ -1,5 +1,5 @@
 import type { KvChange, KvEvent, WatchOptions } from "@dt/kv";
-import { nodeJson } from "@dt/server";
+import { nodeJson } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { withLastingStore, type ConnectOptions } from "../client/connect.ts";
 import { StopSignal } from "../stop-signal.ts";

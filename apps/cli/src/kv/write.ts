@@ -1,3 +1,4 @@
+import { parseTxn, txnJson } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { withStore, withTree, type WriteOptions } from "../client/connect.ts";
 import { LastHeader } from "./last-header.ts";
@@ -6,7 +7,6 @@ import type { KvHeader, CasExpectation } from "@dt/kv";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { CliError, usageError } from "../cli-error.ts";
-import { parseTxn, txnJson } from "@dt/server";
 import { CliExit } from "../exit-code.ts";
 
 interface CasOptions extends WriteOptions {

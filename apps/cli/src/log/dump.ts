@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { BatchPutWalk, DIRECTORY_KINDS, EntryKind } from "@dt/kv";
 import { EntryType } from "@dt/raft";
 import { inspectLog, type InspectedRecord } from "@dt/raft-log-file";
+import { BatchPutWalk, DIRECTORY_KINDS, EntryKind } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { shortText } from "../kv/node-text.ts";
 import { print } from "../terminal.ts";

@@ -1,6 +1,7 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
-import { adoptCopy, isCopy } from "@dt/raft-log-file";
+import { adoptCopy } from "@dt/raft-log-file";
 import type { Command } from "commander";
+import { isCopy } from "@dt/raft-log-file/internal";
 import type { CliContext } from "../cli-context.ts";
 import { collectMembers, positiveInteger } from "../arguments.ts";
 import { dumpLog } from "./dump.ts";

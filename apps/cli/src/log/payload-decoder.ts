@@ -1,8 +1,9 @@
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { EntryType, readLevel } from "@dt/raft";
+import { EntryType } from "@dt/raft";
 import type { InspectedRecord } from "@dt/raft-log-file";
 import protobuf from "protobufjs";
+import { readLevel } from "@dt/raft/internal";
 import { fileError, usageError } from "../cli-error.ts";
 
 const RAFT_PROTO = join(

@@ -27,7 +27,7 @@ export function registerJobCommands(mq: Command, context: CliContext): void {
   jobCommand("get", getJob).description(
     "show an unfinished job, or a finished one that its queue keeps",
   );
-  jobCommand("cancel", cancelJob).description("cancel a job that is not running");
+  jobCommand("cancel", cancelJob).description("deprecated: use remove, or abort for a running job");
   registerJobControl(job, context);
 
   const letters = mq.command("dead-letters").description("list and retry failed jobs");
@@ -64,6 +64,7 @@ async function getJob(
   const job = await withMq(context, options, true, async (mq) => {
     await checkQueue(mq, topic, options.queue);
     return (
+      // oxlint-disable-next-line typescript/no-deprecated -- it also works below feature level 3
       (await mq.findJob(topic, options.queue, id)) ?? mq.queue(topic, options.queue).getAny(id)
     );
   });
@@ -93,10 +94,13 @@ async function cancelJob(
   const { queue } = options;
   const isCanceled = await withMq(context, options, false, async (mq) => {
     await checkQueue(mq, topic, queue);
+    // oxlint-disable-next-line typescript/no-deprecated -- it also works below feature level 3
     return mq.cancelJob(topic, queue, id);
   });
   if (!isCanceled) {
-    throw noJob(`job ${JSON.stringify(id)} is running, finished, canceled or unknown`);
+    throw noJob(
+      `job ${JSON.stringify(id)} is running, finished, canceled or unknown; dt mq job abort stops a running job`,
+    );
   }
   await printOutput(
     context,

@@ -77,7 +77,8 @@ async function listQueues(
   topic: string,
   options: AdminCommandOptions,
 ): Promise<void> {
-  const queues = await withMq(context, options, true, (mq) => mq.queues(topic));
+  const described = await withMq(context, options, true, (mq) => mq.describeQueues(topic));
+  const queues = described.map(({ queue, left, open }) => ({ queue, left, open }));
   const rows = queues.map(({ queue, left, open }) => [queue, left, open]);
   await printOutput(context, options, queues, () =>
     formatTable(["queue", "undelivered", "unfinished"], rows),

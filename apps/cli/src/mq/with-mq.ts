@@ -15,7 +15,7 @@ export function withMq<T>(
 
 /** Every message is a waiting job of a queue that does not exist yet, so a misspelled name would appear to work. */
 export async function checkQueue(mq: MqClient, topic: string, queue: string): Promise<void> {
-  const names = (await mq.queues(topic))
+  const names = (await mq.describeQueues(topic))
     .map((each) => each.queue)
     .filter((name) => name !== "(no worker yet)");
   if (names.length > 0 && !names.includes(queue)) {

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
-import { errorCode } from "@dt/cluster/internal";
+import { errorCode, MONITOR_COMMANDS } from "@dt/cluster/internal";
 import { settled } from "@dt/codec/internal";
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { createClient } from "@dt/rpc";
-import { MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
 import { Option, type Command } from "commander";
+import { MonitorDefinition } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions, type ConnectOptions, withCluster } from "../client/connect.ts";
 import { printOutput } from "../output.ts";

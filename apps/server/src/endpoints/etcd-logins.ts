@@ -4,9 +4,9 @@ import {
   EtcdError,
   GrpcStatus,
   type EtcdAccess,
-  type EtcdRight,
   type EtcdRoles,
   type EtcdCaller,
+  type EtcdPermission,
 } from "@dt/kv-etcd";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
@@ -76,7 +76,7 @@ export class EtcdLogins implements EtcdAccess {
     return !guard.isOn || guard.permits(identity, "read", this.#groupId(), key, false);
   }
 
-  allows(caller: Caller, right: EtcdRight, key: string, isPrefix: boolean): boolean {
+  allows(caller: Caller, right: EtcdPermission, key: string, isPrefix: boolean): boolean {
     const { guard } = this.#access;
     if (right === "admin") {
       return this.#access.administrates(caller, key, this.#groupId());

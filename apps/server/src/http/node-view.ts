@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { DiskSpace, nameOf, describeDifference, ENDPOINTS_ROLE } from "@dt/cluster/internal";
-import { KvStateMachine, watchersOf } from "@dt/kv";
-import { PartitionState } from "@dt/mq";
-import { describeQueues, reservedBytes } from "@dt/mq/internal";
+import { KvStateMachine } from "@dt/kv";
+import { describeQueues, reservedBytes, PartitionState } from "@dt/mq/internal";
 import type { RaftServer } from "@dt/raft";
 import { pace } from "@dt/rpc/internal";
+import { watchersOf } from "@dt/kv/internal";
 import type {
   LookRequest,
   NodeView,

@@ -2,7 +2,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import { ServerError, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
 import { formatAddress } from "@dt/cluster/internal";
 import { KvClient } from "@dt/kv";
-import { KNOWN_LEVEL, RaftClient, type RaftClientOptions, type StatusReply } from "@dt/raft";
+import {
+  RaftClient,
+  type RaftClientOptions,
+  type StatusReply,
+  KNOWN_FEATURE_LEVEL,
+} from "@dt/raft";
 
 const STATUS_TIMEOUT_MS = 1000;
 const PAUSE_MS = 20;
@@ -43,7 +48,7 @@ export async function waitUntilServing(
     const levelDeadlineMs = Math.min(deadlineMs, performance.now() + LEVEL_MS);
     while (!signal.aborted && performance.now() < levelDeadlineMs) {
       const replies = await Promise.all(addresses.map((address) => readStatus(client, address)));
-      if (replies.every((reply) => groupOf(reply)?.level === KNOWN_LEVEL)) {
+      if (replies.every((reply) => groupOf(reply)?.level === KNOWN_FEATURE_LEVEL)) {
         break;
       }
       await delay(PAUSE_MS);

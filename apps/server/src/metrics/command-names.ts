@@ -1,5 +1,6 @@
-import { directoryCommand, KvCommand } from "@dt/kv";
+import { KvCommand } from "@dt/kv";
 import { MessageKind } from "@dt/raft";
+import { directoryCommand } from "@dt/kv/internal";
 
 /** The command of a raft message is 16 plus its kind. */
 const MESSAGES = 16;

@@ -1,8 +1,13 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvStateMachine } from "@dt/kv";
-import { CoordinatorState, PartitionState, readPartitionName, type QueueDescription } from "@dt/mq";
+import { type QueueDescription } from "@dt/mq";
 import { LocalTopics } from "@dt/mq/broker";
-import { describeQueues } from "@dt/mq/internal";
+import {
+  describeQueues,
+  CoordinatorState,
+  PartitionState,
+  readPartitionName,
+} from "@dt/mq/internal";
 import type { RaftServer } from "@dt/raft";
 import { metric } from "./definitions.ts";
 import type { Family, Labels, Value } from "./family.ts";

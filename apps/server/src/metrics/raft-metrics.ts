@@ -54,7 +54,10 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
       "dt_raft_alone_seconds",
       statuses
         .filter(({ role }) => role === "leader")
-        .map(({ groupId, aloneMs }) => ({ labels: { group: groupId }, value: aloneMs / 1000 })),
+        .map(({ groupId, degradedMs }) => ({
+          labels: { group: groupId },
+          value: degradedMs / 1000,
+        })),
     ),
     metric(
       "dt_raft_pending_proposals",
@@ -81,7 +84,7 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
       { labels: { reason: "foreign" }, value: foreign },
       { labels: { reason: "malformed" }, value: malformed },
     ]),
-    metric("dt_raft_refused_members", transport.refusals().length),
+    metric("dt_raft_refused_members", transport.rejections().length),
     metric("dt_raft_mtu_probes_failed_total", transport.links.failedProbes),
     metric(
       "dt_kv_nodes",

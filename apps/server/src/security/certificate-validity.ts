@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
-import { readCertificates, type ServerTls } from "@dt/rpc";
+import { type ServerTls } from "@dt/rpc";
+import { readCertificates } from "@dt/rpc/internal";
 import type { TlsConfig } from "./security-config.ts";
 
 /** A certificate's validity period, in milliseconds since the epoch. */

@@ -3,13 +3,13 @@ import { isIP, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket } from "node:tls";
 import {
-  LoginLimit,
   scramCredentials,
   type AuthIdentity,
   type ServerExchange,
   type ServerMechanism,
   type ServerOptions,
 } from "@dt/rpc";
+import { LoginLimit } from "@dt/rpc/internal";
 
 /** Passwords are hashed on the thread pool that the logs need, so only one runs at a time. A full queue takes some seconds. */
 const MAX_WAITING = 1000;

@@ -1,10 +1,5 @@
-import {
-  parseScramSecret,
-  saslPrep,
-  tokenDigest,
-  type ScramSecret,
-  type TokenEntry,
-} from "@dt/rpc";
+import { parseScramSecret, tokenDigest, type ScramSecret, type TokenEntry } from "@dt/rpc";
+import { saslPrep } from "@dt/rpc/internal";
 
 /** One line of a users or tokens file: a name, white space and a value. */
 interface Line {

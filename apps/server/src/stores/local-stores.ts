@@ -1,9 +1,9 @@
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import { FLAT_KIND, groupEntriesIn, TREE_KIND } from "@dt/cluster/internal";
-import { valuesIn } from "@dt/kv";
 import { asServiceError, RaftError } from "@dt/raft";
 import { addService } from "@dt/rpc";
 import * as z from "zod";
+import { valuesIn } from "@dt/kv/internal";
 import { StoresDefinition, type FindStore, type StoreInfo } from "../gen/stores.ts";
 import { CONFIG_STORE, ETCD_STORE } from "./store.ts";
 

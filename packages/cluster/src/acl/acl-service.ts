@@ -1,5 +1,5 @@
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodeDelete, encodePut, EntryKind, type KvResult } from "@dt/kv";
+import { type KvResult } from "@dt/kv";
 import { asServiceError, type RaftError, type RaftGroup, type Logger } from "@dt/raft";
 import {
   addService,
@@ -10,6 +10,7 @@ import {
   type PeerInfo,
   type ServiceContext,
 } from "@dt/rpc";
+import { DIRECTORY_KINDS, encodeDelete, encodePut, EntryKind } from "@dt/kv/internal";
 import { ACL_COMMANDS } from "../commands.ts";
 import {
   RightsDefinition,

@@ -1,7 +1,7 @@
 // With outdated permissions, the native port responds with DT_RAFT_NOT_READY. The HTTP and etcd ports respond with 503 or
 // Unavailable after up to 5 seconds, and the Kafka port then closes the connection. After a restart without a leader, stale
 // reads use the stored permissions, unless the log has a permission change that is not known to be committed.
-import { KvError, type KvRight } from "@dt/kv";
+import { KvError, type KvPermission } from "@dt/kv";
 import { describeDenial } from "@dt/kv/internal";
 import { RaftError, type RaftGroup } from "@dt/raft";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -59,7 +59,7 @@ export class FreshAcl {
   }
 
   /** Throws DT_KV_DENIED. */
-  check(caller: Caller, right: KvRight, key: string, isPrefix: boolean = false): void {
+  check(caller: Caller, right: KvPermission, key: string, isPrefix: boolean = false): void {
     if (!this.allows(caller, right, key, isPrefix)) {
       const reason = describeDenial(caller.identity, right, key, isPrefix);
       throw new KvError({ code: "DT_KV_DENIED", reason, key });
@@ -67,7 +67,7 @@ export class FreshAcl {
   }
 
   /** Uses this node's replica of the ACL, which may be stale. */
-  allows(caller: Caller, right: KvRight, key: string, isPrefix: boolean): boolean {
+  allows(caller: Caller, right: KvPermission, key: string, isPrefix: boolean): boolean {
     return !this.guard.isOn || this.guard.allowsCaller(caller, right, this.#storeId, key, isPrefix);
   }
 }

@@ -1,4 +1,4 @@
-import { saslPrep } from "@dt/rpc";
+import { saslPrep } from "@dt/rpc/internal";
 
 const ENTRY = /^(?<kind>[a-z]+):(?<name>.*)$/su;
 /** Escapes of RFC 4514 section 2.4, as OpenSSL prints them. */

@@ -1,5 +1,6 @@
 // Hot path: `isOn` and `quotasOf`, per request.
-import { valuesIn, type KvStateMachine, type LocalValue } from "@dt/kv";
+import { type KvStateMachine } from "@dt/kv";
+import { valuesIn, type LocalValue } from "@dt/kv/internal";
 import {
   decodeQuotas,
   decodeRole,

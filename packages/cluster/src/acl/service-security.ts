@@ -7,8 +7,8 @@ import {
   RpcError,
   scramAuth,
   type ScramSecret,
-  saslPrep,
 } from "@dt/rpc";
+import { saslPrep } from "@dt/rpc/internal";
 import type { ClusterSecurity } from "../node/node-options.ts";
 import { nameOf } from "./acl-guard.ts";
 import { mayUse } from "./command-access.ts";

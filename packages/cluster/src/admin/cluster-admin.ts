@@ -103,7 +103,7 @@ export class ClusterAdmin {
     this.#onStep = onStep;
   }
 
-  /** The earlier name of `status`. */
+  /** @deprecated Use `status`. */
   async look(timeoutMs: number = this.#timeoutMs): Promise<ClusterStatus> {
     const [first, metadata] = await Promise.all([
       this.#cluster.status({ timeoutMs }),
@@ -116,6 +116,7 @@ export class ClusterAdmin {
 
   /** Returns the status of all nodes and groups. Requires the config group to have a leader. */
   status(timeoutMs?: number): Promise<ClusterStatus> {
+    // oxlint-disable-next-line typescript/no-deprecated -- a subclass may override it
     return this.look(timeoutMs);
   }
 
@@ -125,7 +126,7 @@ export class ClusterAdmin {
    */
   async lookAnyway(): Promise<ClusterStatus> {
     try {
-      return await this.look(this.#timeoutMs / 2);
+      return await this.status(this.#timeoutMs / 2);
     } catch (error) {
       const first = NO_LEADER.has(errorCode(error)) ? await this.#askConfigGroup() : null;
       if (first === null) {
@@ -144,7 +145,7 @@ export class ClusterAdmin {
     isOver: (clusterStatus: ClusterStatus) => boolean,
     timeoutMs: number = this.#timeoutMs,
   ): Promise<ClusterStatus> {
-    return retryUntil(() => this.look(), { timeoutMs, isDone: isOver });
+    return retryUntil(() => this.status(), { timeoutMs, isDone: isOver });
   }
 
   /**
@@ -152,7 +153,7 @@ export class ClusterAdmin {
    * Call `widen` afterwards.
    */
   async addNode(node: Member): Promise<void> {
-    const { nodes } = await this.look();
+    const { nodes } = await this.status();
     const { voters, observers } = targetWith(nodes.filter(({ nodeId }) => nodeId !== node.nodeId));
     const target = { voters: [...voters, node], observers };
     await this.#changeNodes(target, [node.nodeId]);
@@ -163,7 +164,7 @@ export class ClusterAdmin {
    * with DT_SERVER_GROUP_PENDING for groups without a leader, and after `timeoutMs` without progress.
    */
   async widen(): Promise<Placement[]> {
-    const clusterStatus = await this.look();
+    const clusterStatus = await this.status();
     const plan = planWidening(clusterStatus, this.#placing);
     await this.#resize(clusterStatus, plan);
     return plan.map(toPlacement);
@@ -175,7 +176,7 @@ export class ClusterAdmin {
    * DT_SERVER_GROUP_INVALID before any change, and otherwise like `widen`.
    */
   async setReplicas(groupIds: readonly number[], count: number): Promise<ClusterStatus> {
-    const clusterStatus = await this.look();
+    const clusterStatus = await this.status();
     const rows = rowsById(clusterStatus);
     const groups = [...new Set(groupIds)].map((groupId) => {
       const group = rows.get(groupId);
@@ -192,12 +193,12 @@ export class ClusterAdmin {
       return group;
     });
     await this.#resize(clusterStatus, planReplicas(clusterStatus, groups, count, this.#placing));
-    return this.look();
+    return this.status();
   }
 
   /** Chooses the nodes for a new group: by default the least loaded ones in different zones. */
   async choose(size: number): Promise<readonly number[]> {
-    const { nodes, groups } = await this.look();
+    const { nodes, groups } = await this.status();
     const reachable = nodes.filter(isReachable);
     // A node that is down does not reduce the size of a group. Adding the group reports that node.
     const ids = (reachable.length < size ? nodes : reachable).map(({ nodeId }) => nodeId);
@@ -223,7 +224,7 @@ export class ClusterAdmin {
     let last = "";
     let endMs = 0;
     for (;;) {
-      const clusterStatus = await this.look();
+      const clusterStatus = await this.status();
       const step = nextDeparture(clusterStatus, nodeId, successor, this.#placing);
       if (last === "" && !isKnown(clusterStatus, nodeId) && step?.kind !== "groups") {
         assertReplaced(clusterStatus, nodeId, successor);
@@ -261,7 +262,7 @@ export class ClusterAdmin {
    */
   async takePlaces(node: Member, earlier: readonly number[]): Promise<void> {
     await this.freeAddress(node);
-    const isNew = !isKnown(await this.look(), node.nodeId);
+    const isNew = !isKnown(await this.status(), node.nodeId);
     if (isNew) {
       await this.addNode(node);
     }
@@ -276,7 +277,7 @@ export class ClusterAdmin {
   /** Removes the other members that have the address of `node` from the config group. @internal */
   async freeAddress(node: Member): Promise<void> {
     for (;;) {
-      const { nodes } = await this.look();
+      const { nodes } = await this.status();
       const before = nodes.find((each) => isAt(each, node) && each.nodeId !== node.nodeId);
       if (before === undefined) {
         break;
@@ -305,7 +306,7 @@ export class ClusterAdmin {
     const widened = leadersOnly ? [] : planWidening(clusterStatus, this.#placing);
     if (widened.length > 0 && !isTrial) {
       await this.#resize(clusterStatus, widened);
-      clusterStatus = await this.look();
+      clusterStatus = await this.status();
     }
     const planned = new Map(widened.map(({ groupId, members }) => [groupId, members]));
     let placed = toPlaced(
@@ -346,7 +347,7 @@ export class ClusterAdmin {
     options: DrainOptions = {},
   ): Promise<ClusterStatus> {
     warnOfUnknown("ClusterAdmin.drain", options, { mustFinish: true, requireQuorum: true });
-    const { nodes } = await this.look();
+    const { nodes } = await this.status();
     const node = nodes.find((each) => each.nodeId === nodeId);
     if (node === undefined) {
       throw notAMember(nodeId);
@@ -361,7 +362,7 @@ export class ClusterAdmin {
     options: DrainOptions = {},
   ): Promise<ClusterStatus> {
     warnOfUnknown("ClusterAdmin.drainZone", options, { mustFinish: true, requireQuorum: true });
-    return this.#drain(nodesInZone(await this.look(), zone).filter(isReachable), ends, options);
+    return this.#drain(nodesInZone(await this.status(), zone).filter(isReachable), ends, options);
   }
 
   async #drain(
@@ -405,7 +406,7 @@ export class ClusterAdmin {
     zones: readonly string[],
     groupIds?: readonly number[],
   ): Promise<ClusterStatus> {
-    const clusterStatus = await this.look();
+    const clusterStatus = await this.status();
     zones.forEach((zone) => nodesInZone(clusterStatus, zone));
     const rows = rowsById(clusterStatus);
     for (const groupId of groupIds ?? []) {
@@ -420,7 +421,7 @@ export class ClusterAdmin {
     await (groupIds === undefined
       ? this.groups.storeLeaderZones(zones)
       : Promise.all(groupIds.map((id) => this.groups.change(id, { leaderZones: zones }))));
-    return this.look();
+    return this.status();
   }
 
   /**
@@ -528,7 +529,7 @@ export class ClusterAdmin {
     for (
       let clusterStatus = first;
       waiting.size + running.size > 0;
-      clusterStatus = await this.look()
+      clusterStatus = await this.status()
     ) {
       const rows = rowsById(clusterStatus);
       const isLed = ({ groupId }: Resize): boolean => (rows.get(groupId)?.leaderId ?? 0) !== 0;
@@ -574,7 +575,7 @@ export class ClusterAdmin {
       const group = groups.find((each) => each.groupId === groupId);
       return group !== undefined && group.leaderId !== 0 && hasVoters(group, members);
     };
-    let clusterStatus = await this.look();
+    let clusterStatus = await this.status();
     if (!isThere(clusterStatus)) {
       await this.#move(rowsById(clusterStatus).get(groupId), groupId, members);
       clusterStatus = await this.until(isThere);

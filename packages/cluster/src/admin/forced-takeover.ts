@@ -14,7 +14,7 @@ import { askNodes, nodeService } from "./node-reports.ts";
 /** The part of `ClusterAdmin` that a takeover uses. */
 interface Admin {
   readonly groups: GroupAdmin;
-  look(): Promise<ClusterStatus>;
+  status(): Promise<ClusterStatus>;
   until(isOver: (clusterStatus: ClusterStatus) => boolean): Promise<ClusterStatus>;
 }
 
@@ -43,7 +43,7 @@ export async function planTakeOver(
   groupId: number,
   timeoutMs: number,
 ): Promise<TakeOverPlan> {
-  const { groups, nodes } = await admin.look();
+  const { groups, nodes } = await admin.status();
   const group = groups.find((each) => each.groupId === groupId);
   if (group === undefined) {
     throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
@@ -105,7 +105,7 @@ export async function takeOver(
     isDone: (own) =>
       own?.leaderId !== 0 || decide(survivor, [survivor.nodeId, ...givenUp], own).isForced,
   });
-  const row = rowIn(await admin.look());
+  const row = rowIn(await admin.status());
   const { leaderId = -1, nodes = [], wantedReplicas: replicas = REPLICAS_WITH_WITNESS } = row ?? {};
   const isBack = (id: number): boolean => (leaderId === 0 ? nodes.some(runs(id)) : leaderId === id);
   const back = givenUp.find(isBack);

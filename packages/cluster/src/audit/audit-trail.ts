@@ -12,15 +12,16 @@
 // - The expiry of a leased key and an administrator's direct changes to the trail leave no record.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { ByteWriter } from "@dt/codec";
+import { type KvResult, type KvStateMachine, type TxnOperation } from "@dt/kv";
 import {
+  encodeTxns,
+  type ObservedWrite,
+  observeWrites,
+  type OnOutcome,
   DIRECTORY_KINDS,
   EntryKind,
-  type KvResult,
-  type KvStateMachine,
-  type TxnOperation,
   valuesIn,
-} from "@dt/kv";
-import { encodeTxns, type ObservedWrite, observeWrites, type OnOutcome } from "@dt/kv/internal";
+} from "@dt/kv/internal";
 import { type Logger, type Proposal, RaftError, type RaftGroup } from "@dt/raft";
 import type { AuthIdentity, IncomingRequest, PeerInfo } from "@dt/rpc";
 import { nameOf } from "../acl/acl-guard.ts";

@@ -1,9 +1,14 @@
 import { resolve } from "node:path";
 import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
-import { moveRevisions, type TreeSurvey } from "@dt/kv";
-import { hasShortRevisions } from "@dt/kv/internal";
-import { encodeConfigPayload, renewSnapshot, type Member, type RenewState } from "@dt/raft";
-import { historyTerm, LOG_START_ID, NEW_HISTORY_LEVEL } from "@dt/raft/internal";
+import { hasShortRevisions, moveRevisions, type TreeSurvey } from "@dt/kv/internal";
+import { encodeConfigPayload, type Member } from "@dt/raft";
+import {
+  historyTerm,
+  LOG_START_ID,
+  NEW_HISTORY_LEVEL,
+  renewSnapshot,
+  type RenewState,
+} from "@dt/raft/internal";
 import { argumentError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { FLAT_KIND } from "../metadata/names.ts";

@@ -1,6 +1,7 @@
-import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { type KvStateMachine } from "@dt/kv";
 import type { Member } from "@dt/raft";
 import { nodeFileSystem, type DataDirectory } from "@dt/raft-log-file";
+import { valuesIn } from "@dt/kv/internal";
 import { ServerError } from "../errors.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import {

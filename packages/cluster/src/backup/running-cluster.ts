@@ -78,7 +78,7 @@ async function findGroups(
 ): Promise<ChosenGroups<RunningGroup>> {
   const topics = [...((await wanted.queue?.topics(client, timeoutMs)) ?? [])];
   const topicOf = new Map(topics.flatMap(([name, ids]) => ids.map((id) => [id, name] as const)));
-  const { nodes, groups } = await new ClusterAdmin(client, { timeoutMs }).look();
+  const { nodes, groups } = await new ClusterAdmin(client, { timeoutMs }).status();
   const reachableFirst = nodes.toSorted((a, b) => a.reason.length - b.reason.length);
   const others = groups
     .filter(({ groupId, state }) => groupId !== CONFIG_GROUP_ID && state !== "removed")

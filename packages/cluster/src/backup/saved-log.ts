@@ -1,11 +1,6 @@
 import { crc32 } from "@dt/codec";
-import {
-  renewEntries,
-  scanRecords,
-  type EntryBatch,
-  type LogBase,
-  type SnapshotMeta,
-} from "@dt/raft";
+import { scanRecords, type EntryBatch, type LogBase, type SnapshotMeta } from "@dt/raft";
+import { renewEntries } from "@dt/raft/internal";
 
 const START: LogBase = { index: 0, term: 0, chain: 0 };
 

@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
-import { surveyTree, type TreeSurvey } from "@dt/kv";
-import { renewSnapshot } from "@dt/raft";
-import { LOG_START_ID } from "@dt/raft/internal";
+import { LOG_START_ID, renewSnapshot } from "@dt/raft/internal";
+import { surveyTree, type TreeSurvey } from "@dt/kv/internal";
 import { fileError, ServerError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "../metadata/names.ts";

@@ -1,7 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import { LogError } from "@dt/raft-log-file";
 import { isOutOfFiles } from "@dt/raft-log-file/internal";
-import { openFilesLimit } from "@dt/rpc";
+import { openFilesLimit } from "@dt/rpc/internal";
 
 /**
  * File descriptors that must remain free after a group starts. Running groups and connections,

@@ -1,6 +1,6 @@
 import type { KvStateMachine } from "@dt/kv";
 import { localNamespaces } from "@dt/kv/internal";
-import { KNOWN_LEVEL, type RaftGroup } from "@dt/raft";
+import { type RaftGroup, KNOWN_FEATURE_LEVEL } from "@dt/raft";
 import { buildClusterStatus, type ClusterStatus } from "../admin/cluster-status.ts";
 import { askNodes } from "../admin/node-reports.ts";
 import type { ReportedHealth } from "../gen/groups.ts";
@@ -54,8 +54,8 @@ export class NodeHealth {
     return {
       unreachable: members.peers.flatMap(({ nodeId, isReachable }) => (isReachable ? [] : nodeId)),
       ...(this.lastScrubMs > 0 && { scrubAgeMs: Math.max(0, Date.now() - this.lastScrubMs) }),
-      knownLevel: KNOWN_LEVEL,
-      maxLevel: group.options.maxLevel ?? KNOWN_LEVEL,
+      knownLevel: KNOWN_FEATURE_LEVEL,
+      maxLevel: group.options.maxLevel ?? KNOWN_FEATURE_LEVEL,
       clockAheadMs: members.aheadMs,
       leaderlessMs: group.status().leaderlessMs,
       failedRollouts: namespaces.flatMap(({ namespace, hasFailed }) =>

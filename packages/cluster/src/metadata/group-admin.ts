@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
-import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessPlace } from "@dt/raft";
+import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessKey } from "@dt/raft";
 import { historyTerm } from "@dt/raft/internal";
 import { askNodes, type NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
@@ -537,7 +537,7 @@ export class GroupAdmin {
    * Deletes the records of earlier witnesses once the group has removed them. Until then the leader may need
    * their votes. Afterwards, a replica that has missed the change could use one to win an election.
    */
-  async #leaveWitnesses(witnessId: WitnessPlace, endMs: number): Promise<void> {
+  async #leaveWitnesses(witnessId: WitnessKey, endMs: number): Promise<void> {
     await this.#witnesses(witnessId.groupId, witnessId.witness, endMs);
     const { entries } = await this.#tree.list(witnessesOf(witnessId));
     for (const { key } of entries) {

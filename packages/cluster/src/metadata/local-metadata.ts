@@ -1,5 +1,5 @@
-import { valuesIn, type KvStateMachine } from "@dt/kv";
-import { changedValuesIn } from "@dt/kv/internal";
+import { type KvStateMachine } from "@dt/kv";
+import { changedValuesIn, valuesIn } from "@dt/kv/internal";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
 import type { Listed } from "../admin/cluster-status.ts";
 import { domainsOf, type FailureDomain } from "../admin/fault-tolerance.ts";

@@ -1,7 +1,8 @@
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodeCas, EntryKind, type KvResult } from "@dt/kv";
+import { type KvResult } from "@dt/kv";
 import type { RaftGroup } from "@dt/raft";
 import { ServiceError, Status } from "@dt/rpc";
+import { DIRECTORY_KINDS, encodeCas, EntryKind } from "@dt/kv/internal";
 
 /**
  * Replaces a value of the cluster metadata that still has this revision, and resolves with whether it did. It runs on the leader

@@ -1,5 +1,6 @@
 import { tryParseJson } from "@dt/codec/internal";
-import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { type KvStateMachine } from "@dt/kv";
+import { valuesIn } from "@dt/kv/internal";
 import { ServerError } from "../errors.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS, type GroupEntry } from "./group-entry.ts";
 import { COORDINATOR_KIND, PARTITION_KIND, FLAT_KIND, TOPICS } from "./names.ts";

@@ -141,11 +141,11 @@ function toReported(report: GroupReport): ReportedGroup {
     leaderId,
     term: status?.term ?? 0,
     lag: status === null ? 0 : lagOf(status, voters),
-    aloneMs: Math.floor(status?.aloneMs ?? 0),
+    aloneMs: Math.floor(status?.degradedMs ?? 0),
     leaderlessMs: Math.floor(status?.leaderlessMs ?? 0),
     witnessFault: status?.witnessFault ?? "",
     lastIndex: status?.lastIndex ?? 0,
-    lastStampMs: status?.lastStampMs ?? 0,
+    lastStampMs: status?.lastTimestampMs ?? 0,
     heardCommitIndex: status?.heardCommitIndex ?? 0,
     ...(divergedIndex > 0 && { divergedIndex }),
   };

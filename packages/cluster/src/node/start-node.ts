@@ -8,16 +8,15 @@ import {
   type KvResult,
 } from "@dt/kv";
 import {
-  addLocateCommand,
-  KNOWN_LEVEL,
   RaftServer,
   resolveGroupOptions,
   type Logger,
   type Member,
   type RaftError,
   type ServedGroup,
+  KNOWN_FEATURE_LEVEL,
 } from "@dt/raft";
-import { DiscardedEntryError } from "@dt/raft/internal";
+import { DiscardedEntryError, addLocateCommand } from "@dt/raft/internal";
 import { DataDirectory, resolveFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
 import { AclAge } from "../acl/acl-age.ts";
@@ -340,7 +339,7 @@ class NodeHost {
       // Only on the first start of this node.
       firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
       // A new cluster does not wait for initial members that have not started yet.
-      assumedLevel: KNOWN_LEVEL,
+      assumedLevel: KNOWN_FEATURE_LEVEL,
       rebuildPeers: (error) => (canRebuild(error, storage) ? peers : null),
       onFailed: (error) => {
         this.#isOutdated = error.cause instanceof DiscardedEntryError;
@@ -551,7 +550,7 @@ class NodeHost {
     await this.#space.close();
     await this.#scrubber?.close();
     // Other nodes take over leadership first, so that no client waits for an election.
-    await raft.handOver();
+    await raft.transferLeadership();
     try {
       await raft.close();
       if (this.#isOutdated) {

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { KvStateMachine, surveyTree, valuesIn } from "@dt/kv";
+import { KvStateMachine } from "@dt/kv";
 import { decodeConfigPayload, EntryType, type Member } from "@dt/raft";
 import {
   inspectLog,
@@ -8,6 +8,7 @@ import {
   type FileSystem,
 } from "@dt/raft-log-file";
 import { openReadOnly, type ReadOnlyView } from "@dt/raft-log-file/internal";
+import { surveyTree, valuesIn } from "@dt/kv/internal";
 import { scanSnapshot } from "../backup/scan.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, TOPICS } from "../metadata/names.ts";

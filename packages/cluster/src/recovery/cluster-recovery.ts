@@ -129,7 +129,7 @@ export async function finishClusterRecovery(
     throw pending(status, leaderless(status));
   }
   await metadataOf(raft).delete(UNFINISHED_KEY);
-  return admin.look();
+  return admin.status();
 }
 
 function leaderless({ groups }: ClusterStatus): number[] {

@@ -1,6 +1,7 @@
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn, type KvStateMachine } from "@dt/kv";
+import { type KvStateMachine } from "@dt/kv";
 import { historyTerm } from "@dt/raft/internal";
+import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn } from "@dt/kv/internal";
 import { ServerError } from "../errors.ts";
 import {
   decodeGroupEntry,

@@ -2,11 +2,11 @@ import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
 import {
   NEW_WITNESS,
   type RaftClient,
-  type WitnessPlace,
   type WitnessRecord,
   type WitnessState,
   type WitnessStore,
   type WitnessSwap,
+  type WitnessKey,
 } from "@dt/raft";
 import { RpcError, Status } from "@dt/rpc";
 import { WITNESS_COMMANDS } from "../commands.ts";
@@ -41,20 +41,16 @@ export class ClusterWitnessStore implements WitnessStore {
     this.#client = client;
   }
 
-  async read(witnessId: WitnessPlace): Promise<WitnessState | null> {
+  async read(witnessId: WitnessKey): Promise<WitnessState | null> {
     return stateOf(await this.#ask({ ...witnessId, swap: undefined }));
   }
 
-  async swap(
-    witnessId: WitnessPlace,
-    version: number,
-    record: WitnessRecord,
-  ): Promise<WitnessSwap> {
+  async swap(witnessId: WitnessKey, version: number, record: WitnessRecord): Promise<WitnessSwap> {
     const outcome = await this.#ask({ ...witnessId, swap: { version, record: toWord(record) } });
     return { isSwapped: outcome.isSwapped, state: stateOf(outcome) };
   }
 
-  async create(witnessId: WitnessPlace): Promise<void> {
+  async create(witnessId: WitnessKey): Promise<void> {
     await this.swap(witnessId, 0, NEW_WITNESS);
   }
 

@@ -1,6 +1,6 @@
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodeDelete, EntryKind } from "@dt/kv";
-import { NEW_WITNESS, type WitnessPlace, type WitnessRecord } from "@dt/raft";
+import { NEW_WITNESS, type WitnessRecord, type WitnessKey } from "@dt/raft";
+import { DIRECTORY_KINDS, encodeDelete, EntryKind } from "@dt/kv/internal";
 import type { WitnessWord } from "../gen/witness.ts";
 
 /** The parent key of the records in the cluster metadata: `witnesses/<group>/<incarnation>/<witness>`. */
@@ -8,7 +8,7 @@ export const WITNESSES = "witnesses";
 /** The offset of the key in the output of `encodeCas`. */
 const CAS_KEY_AT = 3;
 
-export function witnessKey({ witness, ...group }: WitnessPlace): string {
+export function witnessKey({ witness, ...group }: WitnessKey): string {
   return `${witnessesOf(group)}/${witness}`;
 }
 
@@ -41,7 +41,7 @@ export function isWitnessEntry(bizType: number, payload: Buffer): boolean {
 }
 
 /** The parent key of all records of one incarnation of a group. */
-export function witnessesOf({ groupId, incarnation }: Omit<WitnessPlace, "witness">): string {
+export function witnessesOf({ groupId, incarnation }: Omit<WitnessKey, "witness">): string {
   return `${WITNESSES}/${groupId}/${incarnation}`;
 }
 

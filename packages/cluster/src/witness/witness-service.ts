@@ -1,8 +1,9 @@
 import { dirname } from "node:path/posix";
 import { messageOf } from "@dt/codec/internal";
-import { valuesIn, type KvResult, type KvStateMachine } from "@dt/kv";
-import type { RaftGroup, WitnessPlace } from "@dt/raft";
+import { type KvResult, type KvStateMachine } from "@dt/kv";
+import type { RaftGroup, WitnessKey } from "@dt/raft";
 import { addService, ServiceError, type CommandTable } from "@dt/rpc";
+import { valuesIn } from "@dt/kv/internal";
 import { WITNESS_COMMANDS } from "../commands.ts";
 import {
   WitnessesDefinition,
@@ -35,7 +36,7 @@ export function addWitnessService(
   group: ConfigGroup,
   stateMachine: KvStateMachine,
 ): void {
-  const stateOf = (witnessId: WitnessPlace): WitnessOutcome => {
+  const stateOf = (witnessId: WitnessKey): WitnessOutcome => {
     const key = witnessKey(witnessId);
     const found = [...valuesIn(stateMachine.directory, dirname(key))].find(
       (value) => value.key === key,

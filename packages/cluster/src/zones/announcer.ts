@@ -1,6 +1,6 @@
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodePut, EntryKind, type KvStateMachine } from "@dt/kv";
-import { valueAt } from "@dt/kv/internal";
+import { type KvStateMachine } from "@dt/kv";
+import { valueAt, DIRECTORY_KINDS, encodePut, EntryKind } from "@dt/kv/internal";
 import { asServiceError, type Logger, type Member, type RaftGroup } from "@dt/raft";
 import { NO_GROUP, nodeService } from "../admin/node-reports.ts";
 import type { AnnouncedNode } from "../gen/groups.ts";

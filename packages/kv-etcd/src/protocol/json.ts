@@ -38,6 +38,7 @@ function findField(type: protobuf.Type, name: string): protobuf.Field | undefine
     fields = new Map(
       type.fieldsArray.flatMap((field) => [
         [field.name, field],
+        // oxlint-disable-next-line typescript/no-deprecated -- the released JSON names derive from it
         [protobuf.util.camelCase(field.name), field],
       ]),
     );

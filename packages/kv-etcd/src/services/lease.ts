@@ -1,4 +1,4 @@
-import type { KvRight, LeaseInfo } from "@dt/kv";
+import type { LeaseInfo, KvPermission } from "@dt/kv";
 import { describeLeaseDenial } from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
@@ -135,7 +135,7 @@ async function visibleTo(
 async function mustAllowKeys(
   store: EtcdStore,
   origin: EtcdOrigin,
-  right: KvRight,
+  right: KvPermission,
   keys: readonly string[],
 ): Promise<void> {
   const caller = await callerOf(store, origin);

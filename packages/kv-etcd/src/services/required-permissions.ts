@@ -1,4 +1,4 @@
-import type { KvRight } from "@dt/kv";
+import type { KvPermission } from "@dt/kv";
 import type { RequiredPermission } from "./auth.ts";
 import { commonBegin, toSpan, type SpanFields } from "./key-range.ts";
 import { toText } from "./store.ts";
@@ -65,7 +65,7 @@ export function toTransact({
   return [...compare.flatMap(toRead), ...operations];
 }
 
-function spanned(right: KvRight, fields: SpanFields): RequiredPermission {
+function spanned(right: KvPermission, fields: SpanFields): RequiredPermission {
   const span = toSpan(fields);
   const isPrefix = (fields.range_end?.length ?? 0) > 0;
   return { right, key: isPrefix ? commonBegin(span) : span.from, isPrefix };

@@ -1,5 +1,5 @@
 import { isAscii } from "node:buffer";
-import type { KvRight } from "@dt/kv";
+import type { KvPermission } from "@dt/kv";
 import type { EtcdRole, EtcdRoles } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
@@ -130,7 +130,7 @@ export async function roleRevoke(
 function setPermission(
   roles: EtcdRoles,
   role: string,
-  right: KvRight | null,
+  right: KvPermission | null,
   { prefix, isBytePrefix }: Scope,
 ): Promise<void> {
   if (isBytePrefix !== true) {

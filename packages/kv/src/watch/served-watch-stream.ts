@@ -1,15 +1,13 @@
 import { encodeNothing } from "@dt/codec/internal";
 import { asServiceError, RaftError, type ReadWaiter } from "@dt/raft";
 import {
-  forgetAbort,
-  listenForAbort,
   ServiceError,
   Status,
   type AcceptedStream,
   type IncomingRequest,
   type PeerInfo,
 } from "@dt/rpc";
-import { Lane } from "@dt/rpc/internal";
+import { Lane, forgetAbort, listenForAbort } from "@dt/rpc/internal";
 import { HISTORY_LEVEL } from "../command/numbers.ts";
 import { WatchItem } from "../command/watch/watch-message.ts";
 import {

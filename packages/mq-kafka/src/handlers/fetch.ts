@@ -2,15 +2,15 @@
 import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { readUint64 } from "@dt/codec";
+import { MqCommand } from "@dt/mq";
+import { pace, type Reservation } from "@dt/rpc/internal";
 import {
   decodeFetchReply,
   encodeFetch,
   MAX_FETCH_PARTS,
-  MqCommand,
   PartOutcome,
   type Fetched,
-} from "@dt/mq";
-import { pace, type Reservation } from "@dt/rpc/internal";
+} from "@dt/mq/internal";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import {

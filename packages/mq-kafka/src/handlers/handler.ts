@@ -1,5 +1,6 @@
-import { decodeOffset, encodeFind, MqCommand, type SeekTarget } from "@dt/mq";
+import { MqCommand, type SeekTarget } from "@dt/mq";
 import { pace, type Reservation } from "@dt/rpc/internal";
+import { decodeOffset, encodeFind } from "@dt/mq/internal";
 import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { BUDGET_EXHAUSTED, ProtocolError } from "../protocol/protocol-error.ts";
 import type { KafkaLogin } from "./kafka-login.ts";

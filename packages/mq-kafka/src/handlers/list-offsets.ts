@@ -1,5 +1,5 @@
-import { decodeFetchReply, encodeFetch, MqCommand, type SeekTarget } from "@dt/mq";
-import { findMessageTime } from "@dt/mq/internal";
+import { MqCommand, type SeekTarget } from "@dt/mq";
+import { findMessageTime, decodeFetchReply, encodeFetch } from "@dt/mq/internal";
 import type { KafkaHost } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";

@@ -1,7 +1,8 @@
 // Hot path: per batch. Bench: apps/bench mq.
-import { decodeOffset, MqCommand } from "@dt/mq";
+import { MqCommand } from "@dt/mq";
 import { RaftError } from "@dt/raft";
 import type { ByteWriter } from "@dt/rpc";
+import { decodeOffset } from "@dt/mq/internal";
 import type { KafkaHost } from "../kafka-host.ts";
 
 interface PendingBatch {

@@ -1,5 +1,6 @@
 import { hash, randomBytes } from "node:crypto";
-import { decodeOffset, MqCommand } from "@dt/mq";
+import { MqCommand } from "@dt/mq";
+import { decodeOffset } from "@dt/mq/internal";
 import type { KafkaHost } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { Caller } from "./handler.ts";

@@ -1,7 +1,7 @@
 import { dirname } from "node:path/posix";
 import { decodeGroupEntry, groupKey, isDeletedPartition, TOPICS } from "@dt/cluster/internal";
-import { valuesIn, type KvStateMachine } from "@dt/kv";
-import { changedValuesIn, valueAt } from "@dt/kv/internal";
+import { type KvStateMachine } from "@dt/kv";
+import { changedValuesIn, valueAt, valuesIn } from "@dt/kv/internal";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
 import type { Histories } from "../history.ts";

@@ -101,7 +101,7 @@ export class MqClient {
 
   /**
    * Creates a worker for a work queue. Each message is delivered to one worker and redelivered if
-   * it fails. Throws DT_MQ_OPTIONS.
+   * it fails. Use this for bytes or for several topics, and otherwise `topic.queue(name).worker()`. Throws DT_MQ_OPTIONS.
    */
   worker(queue: string, topics: string | readonly string[], options: WorkerOptions = {}): Worker {
     const names = [topics].flat();
@@ -119,6 +119,7 @@ export class MqClient {
   /**
    * Sends a message at each occurrence of a cron expression, until the schedule is closed. Each occurrence is stored once,
    * however many processes declare the schedule. Rejects with DT_MQ_OPTIONS or DT_MQ_TOPIC_UNKNOWN.
+   * For a schedule that needs no running process, use `Topic.storeSchedule`.
    */
   async schedule(
     topic: string,
@@ -181,7 +182,7 @@ export class MqClient {
     return this.#deadLetters.retry(topic, filter);
   }
 
-  /** Like `describeQueues`, with only the counts `left` and `open`. */
+  /** @deprecated Use `describeQueues`. This has only the counts `left` and `open`. */
   async queues(topic: string): Promise<QueueSummary[]> {
     const queues = await this.#jobs.describe(topic);
     return queues.map(({ queue, left, open }) => ({ queue, left, open }));
@@ -192,7 +193,10 @@ export class MqClient {
     return this.#jobs.describe(topic);
   }
 
-  /** Returns the unfinished job of a queue that was sent with this `id`, or null. If there are several, it returns one of them. */
+  /**
+   * Returns the unfinished job of a queue that was sent with this `id`, or null. If there are several, it returns one of them.
+   * @deprecated Use `getAny` of the queue.
+   */
   findJob(topic: string, queue: string, id: BytesInput): Promise<FoundJob | null> {
     return this.#jobs.find(topic, queue, id);
   }
@@ -202,6 +206,7 @@ export class MqClient {
    * again. Resolves with false if there was no such job, or if the topic has queues but not this one. Such a queue still
    * skips the jobs if it is created later. Rejects with
    * DT_RAFT_OUTCOME_UNKNOWN if it cannot tell after a lost response, and with DT_MQ_LEVEL below feature level 2.
+   * @deprecated Use `remove` of the queue, or its `cancel`, which also stops a running job.
    */
   cancelJob(topic: string, queue: string, id: BytesInput): Promise<boolean> {
     return this.#jobs.cancel(topic, queue, id);

@@ -1,5 +1,5 @@
 // Hot path: per flush of a log that shares its syncs. Bench: dt bench log --groups 100. No promises.
-import { BatchMemory } from "@dt/raft";
+import { BatchMemory } from "@dt/raft/internal";
 import { writeAll } from "../fs/file-io.ts";
 import type { Done, StoredFile } from "../fs/file-system.ts";
 import { isOutOfSpace } from "../log-error.ts";

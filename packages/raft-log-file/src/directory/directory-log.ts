@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { isError } from "@dt/codec/internal";
 import {
-  KNOWN_LEVEL,
   type EntryBatch,
   type HeardCommit,
   type LogState,
   type RemovedEnd,
+  KNOWN_FEATURE_LEVEL,
 } from "@dt/raft";
 import { noSpace } from "../append/write-failure.ts";
 import { FileLog, type FileLogLocation } from "../file-log.ts";
@@ -75,9 +75,9 @@ export class DirectoryLog extends FileLog {
   }
 
   async #open(): Promise<LogState> {
-    if (this.level > KNOWN_LEVEL) {
+    if (this.level > KNOWN_FEATURE_LEVEL) {
       const file = join(this.#location.directory, "..", "identity");
-      const fault = { file, version: 1 + this.level, supported: 1 + KNOWN_LEVEL };
+      const fault = { file, version: 1 + this.level, supported: 1 + KNOWN_FEATURE_LEVEL };
       throw new LogError({ code: "DT_LOG_FORMAT", ...fault });
     }
     const state = await super.open();

@@ -1,5 +1,4 @@
 import {
-  BatchMemory,
   recordHeaderCrc,
   recordTerm,
   scanRecords,
@@ -8,7 +7,7 @@ import {
   storedBytes,
   type EntryBatch,
 } from "@dt/raft";
-import { isUnreadable } from "@dt/raft/internal";
+import { isUnreadable, BatchMemory } from "@dt/raft/internal";
 import { readInto } from "../fs/file-io.ts";
 import { LogError } from "../log-error.ts";
 import { corrupt, reindex } from "../recover/recover-segment.ts";

@@ -103,6 +103,7 @@ export type Input =
   | { readonly kind: typeof InputKind.heard; readonly signs: readonly NodeLiveness[] }
   /** Deprecated. Has no effect, and must report no batches. */
   | {
+      // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
       readonly kind: typeof InputKind.cruised;
       readonly report: {
         readonly batches: readonly EntryBatch[];

@@ -60,6 +60,7 @@ export interface RaftLog {
   readonly keepsNoBatches?: boolean;
 
   /** @deprecated Ignored: every entry goes through `write`. */
+  // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
   readonly bundles?: BundleLog | undefined;
 
   /** Opens the log and returns its recovered state. */
@@ -170,6 +171,7 @@ export interface RaftLog {
 export interface BundleLog {
   hasRoom(): boolean;
   write(bundle: Buffer, start: number, end: number, done: (error: Error | null) => void): void;
+  // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
   hold(groupId: number): BundleHold;
 }
 

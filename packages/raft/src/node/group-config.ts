@@ -96,7 +96,7 @@ export interface GroupDeps {
   readonly ticker?: Ticker;
   /** Lets the node's idle groups become quiescent and stop sending their own heartbeats. Default: they never do. */
   readonly quiescentGroups?: QuiescentGroups;
-  /** The earlier name of `quiescentGroups`. */
+  /** @deprecated Use `quiescentGroups`. */
   readonly sleeping?: QuiescentGroups;
   /** @deprecated Ignored. */
   readonly crowd?: unknown;

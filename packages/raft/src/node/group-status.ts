@@ -42,7 +42,7 @@ export interface GroupStatus {
    * new entries. 0 if it is not degraded.
    */
   readonly degradedMs: number;
-  /** The earlier name of `degradedMs`. */
+  /** @deprecated Use `degradedMs`. */
   readonly aloneMs: number;
   /** How long this node has been without a known leader; 0 if it has one. */
   readonly leaderlessMs: number;
@@ -50,7 +50,7 @@ export interface GroupStatus {
   readonly witnessFault: WitnessFault;
   /** Timestamp of the last entry by its leader's clock, in milliseconds since the epoch; 0 if unknown. */
   readonly lastTimestampMs: number;
-  /** The earlier name of `lastTimestampMs`. */
+  /** @deprecated Use `lastTimestampMs`. */
   readonly lastStampMs: number;
   /** A voter has notified this node that it is no longer a member. */
   readonly isRemoved: boolean;
@@ -112,9 +112,11 @@ export function describeStatus(
     configuration: core.configuration,
     progress: core.progress().map(({ id, matchIndex }) => ({ nodeId: id, matchIndex })),
     degradedMs: core.aloneMs,
+    // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
     aloneMs: core.aloneMs,
     ...leaderless,
     lastTimestampMs: core.lastStampMs,
+    // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
     lastStampMs: core.lastStampMs,
     isRemoved: core.isRemoved,
     level,

@@ -1,5 +1,5 @@
 import type { Clock } from "@dt/fiber";
-import type { GroupDispatcher } from "@dt/rpc";
+import type { GroupDispatcher } from "@dt/rpc/internal";
 import { membersOf } from "../core/membership/membership.ts";
 import type { Logger } from "../node/logger.ts";
 import type { RaftGroup } from "../node/raft-group.ts";

@@ -501,7 +501,7 @@ export class RaftServer {
     return this.#quiescent.count;
   }
 
-  /** The earlier name of `quiescentGroups`. */
+  /** @deprecated Use `quiescentGroups`. */
   get sleepingGroups(): number {
     return this.#quiescent.count;
   }
@@ -542,7 +542,7 @@ export class RaftServer {
     await this.#groupEnding.transferLeadership(this.groups());
   }
 
-  /** The earlier name of `transferLeadership`. */
+  /** @deprecated Use `transferLeadership`. */
   handOver(): Promise<void> {
     return this.transferLeadership();
   }

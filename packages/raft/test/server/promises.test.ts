@@ -178,9 +178,10 @@ test("a stream resumes on the next leader only if its request says where", async
   const { stock, transfer } = await start();
   let hasResumed = false;
   await using plain = stock.count(0);
-  await using resuming = stock.count((last) =>
-    (hasResumed = last !== null) ? Number.parseInt(last!, 10) + 1 : 0,
-  );
+  await using resuming = stock.count((last) => {
+    hasResumed = last !== null;
+    return last === null ? 0 : Number.parseInt(last, 10) + 1;
+  });
   await Promise.all([plain.next(), resuming.next()]);
   await transfer();
   let next = 1;

@@ -32,7 +32,11 @@ export function serviceKind(
   logger: Logger = DEFAULT_LOGGER,
   options: GatewayOptions & WatchdogOptions = {},
 ): GroupKind<Buffer> {
-  warnOfUnknown("serviceKind", options, { gateways: true, maxBlockMs: true });
+  warnOfUnknown("serviceKind", options, {
+    gateways: true,
+    maxBlockMs: true,
+    isolateSlowMethods: true,
+  });
   const gateways = new Gateways(options.gateways ?? []);
   checker.check(options, {
     maxBlockMs: is.optional(is.integer(1000)),

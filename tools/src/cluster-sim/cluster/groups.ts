@@ -1,7 +1,8 @@
 // The true state of the groups, read from the servers' memory. Checks compare the product's reports with it.
 import { CONFIG_GROUP_ID, type GroupEntry } from "@dt/cluster";
-import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { type KvStateMachine } from "@dt/kv";
 import type { GroupStatus } from "@dt/raft";
+import { valuesIn } from "@dt/kv/internal";
 import type { Machine } from "./machine.ts";
 
 export const CONFIG = "config";

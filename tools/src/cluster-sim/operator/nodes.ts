@@ -1,6 +1,6 @@
 // The procedures of docs/operations/cluster.md, deploy.md and upgrade.md. Each checks that a successful command has done its job.
-import { KNOWN_LEVEL } from "@dt/raft";
 import type { SimRandom } from "@dt/raft/testing";
+import { KNOWN_FEATURE_LEVEL } from "@dt/raft";
 import { missingReplicas, nameOf, settle } from "../checks/convergence.ts";
 import { checkDrain, checkHeldBack } from "../checks/upgrade.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -105,7 +105,7 @@ export async function raiseLevel(cluster: Cluster): Promise<void> {
   }
   const lower = await cluster.world.waitFor(30_000, () =>
     replicasOn(cluster.machines)
-      .filter(({ level }) => level < KNOWN_LEVEL)
+      .filter(({ level }) => level < KNOWN_FEATURE_LEVEL)
       .map(
         ({ groupId, level, machine }) =>
           `group ${groupId} stays at level ${level} on ${machine.name}`,

@@ -1,5 +1,5 @@
 import type { HostPort } from "@dt/codec/internal";
-import { openFilesLimit } from "@dt/rpc";
+import { openFilesLimit } from "@dt/rpc/internal";
 import { BenchChild } from "../../harness/bench-child.ts";
 import { MissingError } from "../../harness/workload.ts";
 import type {} from "../echo/echo-caller.ts";

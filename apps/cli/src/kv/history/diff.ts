@@ -1,4 +1,4 @@
-import { nodeJson } from "@dt/server";
+import { nodeJson } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";

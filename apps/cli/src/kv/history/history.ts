@@ -1,6 +1,5 @@
 import { KvError, type KvEvent } from "@dt/kv";
-import { nodeJson } from "@dt/server";
-import type { Store, StoreWatch } from "@dt/server/internal";
+import { type Store, type StoreWatch, nodeJson } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { withLastingStore, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../../output.ts";

@@ -1,5 +1,5 @@
 import type { KvNode } from "@dt/kv";
-import { nodeJson } from "@dt/server";
+import { nodeJson } from "@dt/server/internal";
 import { CliError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";

@@ -1,6 +1,12 @@
 import type { IncomingMessage } from "node:http";
 import { type FreshAcl, type Caller, mayBeAudited, type NodeClient } from "@dt/cluster/internal";
-import { KvError, MAX_VALUE_BYTES, type KvClient, type KvRight, type WatchOptions } from "@dt/kv";
+import {
+  KvError,
+  MAX_VALUE_BYTES,
+  type KvClient,
+  type WatchOptions,
+  type KvPermission,
+} from "@dt/kv";
 import type { StoreInfo } from "../../gen/stores.ts";
 import { asStore } from "../../stores/flat-store.ts";
 import type { LocalStores } from "../../stores/local-stores.ts";
@@ -146,7 +152,7 @@ export class TreeRoutes {
   }
 
   /** Changes the limits in `names` that the request has. The history belongs to all keys of a store. */
-  #history(right: KvRight, names: readonly string[]): Handle {
+  #history(right: KvPermission, names: readonly string[]): Handle {
     return this.#admit(async (query, { caller, acl, store }) => {
       const parameters = new Parameters(query.parameters);
       const limits = Object.fromEntries(
@@ -252,7 +258,7 @@ export class TreeRoutes {
   }
 
   /** Wraps a handler for the key in the path with a permission check. */
-  #call(right: KvRight, run: (call: TreeCall) => Promise<HttpResponse>): Handle {
+  #call(right: KvPermission, run: (call: TreeCall) => Promise<HttpResponse>): Handle {
     return this.#admit(async (query, { caller, acl, store }) => {
       const key = keyOf(query.rest);
       const parameters = new Parameters(query.parameters);

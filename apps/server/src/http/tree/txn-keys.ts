@@ -1,8 +1,8 @@
-import type { KvRight, Txn, TxnOperation, TxnTarget } from "@dt/kv";
+import type { Txn, TxnOperation, TxnTarget, KvPermission } from "@dt/kv";
 
 /** A permission that a transaction requires. */
 export interface RequiredPermission {
-  readonly right: KvRight;
+  readonly right: KvPermission;
   readonly key: string;
   /** The permission must cover every key with this prefix. */
   readonly isPrefix: boolean;
@@ -37,7 +37,7 @@ function* permissionsForOperation(operation: TxnOperation): Generator<RequiredPe
   }
 }
 
-function target(right: KvRight, given: TxnTarget): RequiredPermission {
+function target(right: KvPermission, given: TxnTarget): RequiredPermission {
   if ("from" in given) {
     return { right, key: commonBegin(given.from, given.to ?? ""), isPrefix: true };
   }

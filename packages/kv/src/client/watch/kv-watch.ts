@@ -1,6 +1,6 @@
 import { asError } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
-import { forgetAbort, listenForAbort } from "@dt/rpc";
+import { forgetAbort, listenForAbort } from "@dt/rpc/internal";
 import { EveryChange, type ChangeQueue } from "./change-queue.ts";
 import { LatestState } from "./latest-state.ts";
 import { OpenWatch, type KvChange, type WatchReader } from "./open-watch.ts";

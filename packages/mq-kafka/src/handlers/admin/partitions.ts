@@ -1,5 +1,6 @@
 import { isError } from "@dt/codec/internal";
-import { decodeOffset, encodeOffset, MqCommand } from "@dt/mq";
+import { MqCommand } from "@dt/mq";
+import { decodeOffset, encodeOffset } from "@dt/mq/internal";
 import { codeOf, ErrorCode } from "../../protocol/error-code.ts";
 import type { KafkaHost } from "../../kafka-host.ts";
 import {

@@ -1,11 +1,11 @@
+import { MqCommand } from "@dt/mq";
 import {
   encodeJson,
-  MqCommand,
   readPartitionName,
   topicsOfGroup,
   type DeleteReply,
   type GroupDescription,
-} from "@dt/mq";
+} from "@dt/mq/internal";
 import type { KafkaHost } from "../../kafka-host.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { MessageWriter } from "../../protocol/message-writer.ts";

@@ -1,5 +1,5 @@
-import { subscribedTopics, type JoinResponse, type SyncResponse } from "@dt/mq";
 import { pace } from "@dt/rpc/internal";
+import { subscribedTopics, type JoinResponse, type SyncResponse } from "@dt/mq/internal";
 import type { KafkaHost } from "../../kafka-host.ts";
 import { ErrorCode, KafkaRejection } from "../../protocol/error-code.ts";
 import { mapPaced, type Caller } from "../handler.ts";

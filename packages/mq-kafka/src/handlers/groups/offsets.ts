@@ -1,11 +1,10 @@
+import { MqCommand, type SeekTarget } from "@dt/mq";
 import {
-  MqCommand,
   partitionName,
   readPartitionName,
   type CommitReply,
   type GroupDescription,
-  type SeekTarget,
-} from "@dt/mq";
+} from "@dt/mq/internal";
 import type { KafkaHost } from "../../kafka-host.ts";
 import { ErrorCode, KafkaRejection } from "../../protocol/error-code.ts";
 import {

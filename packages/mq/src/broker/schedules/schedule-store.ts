@@ -3,15 +3,15 @@ import type { OpenNode } from "@dt/cluster";
 import { TOPICS } from "@dt/cluster/internal";
 import { ByteWriter } from "@dt/codec";
 import { tryParseJson } from "@dt/codec/internal";
+import { type KvResult } from "@dt/kv";
 import {
+  valueAt,
   DIRECTORY_KINDS,
   encodeCas,
   encodeDelete,
   EntryKind,
   valuesIn,
-  type KvResult,
-} from "@dt/kv";
-import { valueAt } from "@dt/kv/internal";
+} from "@dt/kv/internal";
 import * as z from "zod";
 import { MISSED_POLICIES } from "../../command/schedules.ts";
 

@@ -192,7 +192,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** Returns a page of the jobs in a state. It is no snapshot: jobs change their state while it is read. */
   async list(state: JobState, options: ListJobsOptions = {}): Promise<JobPage<Info>> {
-    checker.check({ state }, { state: is.oneOf(...JOB_STATES, "dead") });
+    const problems: string[] = [];
+    if (!is.oneOf(...JOB_STATES, "dead")(state, "state", problems)) {
+      checker.reject([...problems, "for finished jobs, use listAny"]);
+    }
     return (await this.listAny(state, options)) as JobPage<Info>;
   }
 

@@ -67,7 +67,7 @@ export class Topic<In, Out = In> {
     );
   }
 
-  /** Sends a value at each occurrence of a cron expression, like `MqClient.schedule`. */
+  /** Sends a value at each occurrence of a cron expression, while this process runs. Prefer `storeSchedule`, which the cluster runs. */
   async schedule(value: In, options: ScheduleOptions & ScheduledFields): Promise<Schedule> {
     return this.#client.schedule(this.name, ...(await this.#toScheduled(value, options)));
   }
@@ -90,7 +90,7 @@ export class Topic<In, Out = In> {
     });
   }
 
-  /** Creates a worker, like `MqClient.worker`. A job with an invalid value fails without a call of the handler. */
+  /** @deprecated Use `queue(name).worker()`. */
   worker(queue: string, options: WorkerOptions = {}): TopicWorker<Out> {
     return new TopicWorker(this.#client.worker(queue, this.name, options), this.#format);
   }

@@ -1,4 +1,5 @@
-import { forgetAbort, listenForAbort, type Connection } from "@dt/rpc";
+import { type Connection } from "@dt/rpc";
+import { forgetAbort, listenForAbort } from "@dt/rpc/internal";
 
 /** Links a call's abort signal to its in-flight attempt. */
 export class CallAbort {

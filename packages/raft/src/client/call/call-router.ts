@@ -1,5 +1,5 @@
 // Hot path: per call. No closures.
-import { ASKS_NOTE, RpcError, Status, type CallParent } from "@dt/rpc";
+import { RpcError, Status, type CallParent } from "@dt/rpc";
 import { RaftError, type RaftFault } from "../../errors.ts";
 import type { GroupStatus, StatusReply } from "../../gen/raft.ts";
 import { SESSION_CALL_COMMAND } from "../../transport/wire/commands.ts";
@@ -19,7 +19,7 @@ import type { Endpoint, Link } from "../discovery/link.ts";
 import type { Links } from "../discovery/links.ts";
 import type { LocalReplicas } from "../discovery/local-replicas.ts";
 import { isLate, isResponseDropped, isUnseen, isWorthAnotherNode } from "./retry-rules.ts";
-import { sending } from "@dt/rpc/internal";
+import { sending, ASKS_NOTE } from "@dt/rpc/internal";
 
 /** Maximum number of consecutive NOT_LEADER redirects that a call follows before it waits for a leader search. */
 const MAX_HOPS = 3;
@@ -303,6 +303,7 @@ export class CallRouter implements CallOwner {
     const { connection } = client;
     this.silences.onStart(link, connection);
     let parent: CallParent | null = null;
+    // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
     if ((call.options?.onResponse ?? call.options?.onAnswer) !== undefined && connection !== null) {
       const { clusterId, nodeId } = connection.peer;
       call.responder = { clusterId, nodeId, note: null };

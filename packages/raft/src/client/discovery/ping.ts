@@ -1,5 +1,6 @@
 import { encodeNothing } from "@dt/codec/internal";
-import { PING_COMMAND, type Connection } from "@dt/rpc";
+import { type Connection } from "@dt/rpc";
+import { PING_COMMAND } from "@dt/rpc/internal";
 
 export const PING_TIMEOUT_MS = 2000;
 

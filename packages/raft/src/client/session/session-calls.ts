@@ -1,4 +1,5 @@
-import { forgetAbort, listenForAbort, type Decode, type Encode, type RpcError } from "@dt/rpc";
+import { type Decode, type Encode, type RpcError } from "@dt/rpc";
+import { forgetAbort, listenForAbort } from "@dt/rpc/internal";
 import type { GroupRoute } from "../call/client-call.ts";
 import type { SessionCall, SessionKey } from "../../transport/handlers/session-commands.ts";
 import { RaftError } from "../../errors.ts";

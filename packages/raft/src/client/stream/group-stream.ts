@@ -1,14 +1,6 @@
 // Hot path: per message of a stream. No closures, and no promise except the reader's.
-import {
-  Backoff,
-  forgetAbort,
-  listenForAbort,
-  MessageQueue,
-  RpcError,
-  Status,
-  type Responses,
-} from "@dt/rpc";
-import { withMethod } from "@dt/rpc/internal";
+import { RpcError, Status, type Responses } from "@dt/rpc";
+import { withMethod, Backoff, forgetAbort, listenForAbort, MessageQueue } from "@dt/rpc/internal";
 import { RaftError, type RaftFault } from "../../errors.ts";
 import { HANGING, type NodeSeeker, type GroupRoute } from "../call/client-call.ts";
 import { asGroupRejection } from "../call/group-rejection.ts";

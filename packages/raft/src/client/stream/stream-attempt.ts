@@ -1,8 +1,6 @@
 // Hot path: per message of a stream. No closures, no promises.
 import { encodeNothing, messageOf } from "@dt/codec/internal";
 import {
-  MessagePump,
-  sourceOf,
   type CallCompletion,
   type Connection,
   type RpcError,
@@ -14,7 +12,7 @@ import { HANGING, type GroupRoute } from "../call/client-call.ts";
 import type { Link } from "../discovery/link.ts";
 import { ping } from "../discovery/ping.ts";
 import type { StreamMethod } from "./stream-method.ts";
-import { sending } from "@dt/rpc/internal";
+import { sending, MessagePump, sourceOf } from "@dt/rpc/internal";
 
 export interface AttemptOwner {
   readonly route: GroupRoute;

@@ -81,6 +81,7 @@ export function planForcedMembers(state: LogState, wanted: ForcedMembers): Force
   const voters = wanted.voters.map(({ nodeId }) => nodeId);
   const removed = membersOf(before).filter((id) => !voters.includes(id));
   const gone = removed.filter((id) => before.witnesses?.includes(id) !== true);
+  // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
   const { wallMs, commands = [], command, newHistory } = wanted;
   const { term: lastTerm } = state.hardState;
   const term = newHistory ? historyTerm(lastTerm, wallMs) : lastTerm + FORCED_TERMS;

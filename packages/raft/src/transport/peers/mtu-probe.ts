@@ -1,5 +1,5 @@
-import { type Connection, PING_COMMAND, RpcError, type RpcClient } from "@dt/rpc";
-import { TlsStallError } from "@dt/rpc/internal";
+import { type Connection, RpcError, type RpcClient } from "@dt/rpc";
+import { TlsStallError, PING_COMMAND } from "@dt/rpc/internal";
 
 /** Larger than a jumbo frame. */
 const PADDING = Buffer.alloc(10 << 10);

@@ -264,7 +264,7 @@ export class RpcTransport implements RaftTransport {
     return this.#links.to(nodeId)?.client.connection?.peer;
   }
 
-  /** The earlier name of `rejections`. */
+  /** @deprecated Use `rejections`. */
   refusals(): MemberRejection[] {
     return this.rejections();
   }

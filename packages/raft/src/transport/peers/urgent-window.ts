@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Connection, PING_COMMAND } from "@dt/rpc";
+import { type Connection } from "@dt/rpc";
+import { PING_COMMAND } from "@dt/rpc/internal";
 
 const MIN_BYTES = 8 << 10;
 const MAX_BYTES = 128 << 10;

@@ -113,7 +113,7 @@ export function toGroupStatus(
 ): GroupStatusReply {
   return {
     ...status,
-    aloneMs: Math.floor(status.aloneMs),
+    aloneMs: Math.floor(status.degradedMs),
     leaderlessMs: Math.floor(status.leaderlessMs),
     role: ROLE_NUMBERS[status.role],
     configuration: mutable(status.configuration),

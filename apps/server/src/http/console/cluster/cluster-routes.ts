@@ -1,12 +1,4 @@
-import {
-  ClusterAdmin,
-  failureDomains,
-  riskOfAbsence,
-  riskOfDeparture,
-  CONFIG_GROUP_ID,
-  type ClusterStatus,
-  type Risk,
-} from "@dt/cluster";
+import { ClusterAdmin, failureDomains, CONFIG_GROUP_ID, type ClusterStatus } from "@dt/cluster";
 import {
   askNodes,
   failedRolloutsOf,
@@ -16,6 +8,9 @@ import {
   within,
   type NodeClient,
   type NodeHealth,
+  riskOfAbsence,
+  riskOfDeparture,
+  type Risk,
 } from "@dt/cluster/internal";
 import type {
   Cluster,

@@ -95,7 +95,7 @@ async function showQueue(access: JobAccess, topic: string, given: Parameters): P
   // Listing the queues visits every open job.
   const isUsed = isPaused || deadLetterTopic !== null || running + retrying > 0;
   return {
-    isUnknown: !isUsed && !(await mq.queues(topic)).some((each) => each.queue === name),
+    isUnknown: !isUsed && !(await mq.describeQueues(topic)).some((each) => each.queue === name),
     isPaused,
     counts: { waiting, delayed, running, retrying },
     endedCounts: {

@@ -1,8 +1,9 @@
 // Hot path while the console is on: `onAnswer`, per request. No closures, no promises.
 import { KvCommand } from "@dt/kv";
-import { MqCommand, PartitionState } from "@dt/mq";
+import { MqCommand } from "@dt/mq";
 import type { RaftServer } from "@dt/raft";
 import { LatencyHistogram, type IncomingRequest, type Interceptor, type Status } from "@dt/rpc";
+import { PartitionState } from "@dt/mq/internal";
 
 type Groups = ReturnType<RaftServer["groups"]>;
 

@@ -1,13 +1,8 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { NodeClient } from "@dt/cluster/internal";
 import type { Consumer } from "@dt/console/answers";
-import {
-  decodeJson,
-  encodeJson,
-  MqCommand,
-  readPartitionName,
-  type GroupDescription,
-} from "@dt/mq";
+import { MqCommand } from "@dt/mq";
+import { decodeJson, encodeJson, readPartitionName, type GroupDescription } from "@dt/mq/internal";
 import { askPartitions } from "./ask-partitions.ts";
 
 /** Lists all consumer groups, with one call to each coordinator group and one to each node. */

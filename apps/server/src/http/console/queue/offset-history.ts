@@ -1,5 +1,5 @@
-import { CoordinatorState, PartitionState, readPartitionName } from "@dt/mq";
 import type { RaftServer } from "@dt/raft";
+import { CoordinatorState, PartitionState, readPartitionName } from "@dt/mq/internal";
 import type { OffsetSeries } from "../../../gen/monitor.ts";
 
 /** The sampling interval, and the number of samples in an hour. */

@@ -7,17 +7,11 @@ import type {
   Queue,
   TopicView,
 } from "@dt/console/answers";
-import {
-  decodeSummary,
-  MqClient,
-  MqCommand,
-  MqError,
-  type PartitionSummary,
-  type ReceivedMessage,
-} from "@dt/mq";
+import { MqClient, MqCommand, MqError, type PartitionSummary, type ReceivedMessage } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
 import { z } from "zod";
+import { decodeSummary } from "@dt/mq/internal";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
 import { readBody } from "../../read-body.ts";
