@@ -124,6 +124,9 @@ export * from "./legacy.ts";
 
 export { createGroupClient } from "./client/group-client.ts";
 export type { GroupClient, GroupClientOptions } from "./client/group-client.ts";
-export { createStateMachine } from "./node/objects/create-state-machine.ts";
-export type { ReplicatedState, StateMachineOptions } from "./node/objects/create-state-machine.ts";
+export { createStateMachine } from "./transport/typed/create-state-machine.ts";
+export type {
+  ReplicatedState,
+  StateMachineOptions,
+} from "./transport/typed/create-state-machine.ts";
 export type { ReadBarrierOptions } from "./node/promises/group-promises.ts";

@@ -18,11 +18,10 @@ import type { ByteWriter } from "@dt/codec";
 import type * as api from "../api.ts";
 import { decodeMetadata, type Metadata, NO_METADATA } from "../wire/metadata.ts";
 
-/** The errors of other packages that have a response of their own if a handler throws them. */
-export const ERROR_RESPONSES: WeakMap<
-  object,
-  (request: api.IncomingRequest) => ServiceError | null
-> = new WeakMap();
+/** Other packages add a function that gives their errors a response of their own, and null for any other error. */
+export const ERROR_RESPONSES: Set<
+  (error: unknown, request: api.IncomingRequest) => ServiceError | null
+> = new Set();
 
 function encodeBytes(writer: ByteWriter, bytes: Uint8Array): void {
   if (!(bytes instanceof Uint8Array)) {
@@ -136,7 +135,10 @@ export class IncomingRequest implements api.IncomingRequest {
   }
 
   reject(given: unknown): void {
-    const error = ERROR_RESPONSES.get(given as object)?.(this) ?? this.#asStop(given);
+    let error = this.#asStop(given);
+    for (const responseTo of ERROR_RESPONSES) {
+      error = responseTo(given, this) ?? error;
+    }
     if (!(error instanceof ServiceError)) {
       this.report(error);
     }

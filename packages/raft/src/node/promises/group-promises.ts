@@ -1,11 +1,13 @@
 import { is, rejectAtCaller } from "@dt/codec/internal";
-import { ServiceError, Status } from "@dt/rpc";
-import { ERROR_RESPONSES } from "@dt/rpc/internal";
 import { checker, RaftError } from "../../errors.ts";
-import { asServiceError } from "../../transport/handlers/request-failure.ts";
 import { hasSessionEntry } from "../sessions/session-call.ts";
 import { asAsync, type Proposal, type ReadWaiter, type StateMachine } from "../state-machine.ts";
-import { countWrite, currentWrites, type HandlerWrites } from "./handler-writes.ts";
+import {
+  countWrite,
+  currentWrites,
+  type HandlerWrites,
+  PROMISE_FAILURES,
+} from "./handler-writes.ts";
 
 /** The options of `RaftGroup.readBarrier`. */
 export interface ReadBarrierOptions {
@@ -86,14 +88,6 @@ function rejectForHandler(
   writes: HandlerWrites,
 ): Promise<never> {
   const error = new RaftError(fault, cause === undefined ? undefined : { cause });
-  ERROR_RESPONSES.set(error, (request) => {
-    if (request.groupId !== groupId) {
-      return null;
-    }
-    const code = error.code === "DT_RAFT_NOT_LEADER" ? "DT_RAFT_LEADERSHIP_LOST" : error.code;
-    return writes.count === 0
-      ? asServiceError(error)
-      : new ServiceError(Status.internal, code, error.message);
-  });
+  PROMISE_FAILURES.set(error, { error, groupId, writes });
   return rejectAtCaller(error);
 }

@@ -1,8 +1,6 @@
 // A redirect makes the client repeat its call. That is safe only if the handler has written nothing, so its writes are counted.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { CommandTable, type Handler } from "@dt/rpc";
-
-const FIRST_APPLICATION_COMMAND = 256;
+import type { RaftError } from "../../errors.ts";
 
 /** The writes of one request that are pending, or may have been applied. */
 export interface HandlerWrites {
@@ -25,17 +23,22 @@ export function countWrite(): HandlerWrites {
   return writes;
 }
 
-/** The commands of a group. */
-export class GroupCommands extends CommandTable {
-  override find(command: number): Handler | null {
-    const handler = super.find(command);
-    return storage === null || handler === null || command < FIRST_APPLICATION_COMMAND
-      ? handler
-      : counting(storage, handler);
-  }
+/** Gives each run of the handler its own count. */
+export function countingWrites<Args extends unknown[]>(
+  handler: (...args: Args) => void,
+): (...args: Args) => void {
+  return storage === null ? handler : (runCounting<Args>).bind(null, handler);
 }
 
-function counting(writes: AsyncLocalStorage<HandlerWrites>, handler: Handler): Handler {
-  return (request, body, start, end) =>
-    writes.run({ count: 0 }, handler, request, body, start, end);
+function runCounting<Args extends unknown[]>(
+  handler: (...args: Args) => void,
+  ...args: Args
+): void {
+  return storage?.run({ count: 0 }, handler, ...args);
 }
+
+/** The origin of each error with which `write` or `readBarrier` has rejected. */
+export const PROMISE_FAILURES: WeakMap<
+  object,
+  { readonly error: RaftError; readonly groupId: number; readonly writes: HandlerWrites }
+> = new WeakMap();

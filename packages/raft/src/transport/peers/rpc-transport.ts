@@ -56,7 +56,7 @@ import { FRAME_OVERHEAD_BYTES } from "../server-check.ts";
 import { randomInt } from "node:crypto";
 import type { Clock } from "@dt/fiber";
 import { QuiescentGroups } from "../../node/quiesce/quiescent-groups.ts";
-import { GroupCommands } from "../../node/promises/handler-writes.ts";
+import { GroupCommands } from "../typed/group-commands.ts";
 
 /** No group has this id. An empty set would request the status of all groups. */
 const NO_GROUPS: ReadonlySet<number> = new Set([0]);

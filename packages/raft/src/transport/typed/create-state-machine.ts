@@ -3,13 +3,13 @@ import { serialize } from "node:v8";
 import { crc32 } from "node:zlib";
 import { decodeJson, encodeJson, is } from "@dt/codec/internal";
 import { checker, RaftError } from "../../errors.ts";
-import type { ReadBarrierOptions } from "../promises/group-promises.ts";
-import { GROUP_OF_MACHINE, type RaftGroup } from "../raft-group.ts";
-import type { StateMachine } from "../state-machine.ts";
-import { snapshotOf, snapshotPauseOf } from "./object-snapshot.ts";
+import type { ReadBarrierOptions } from "../../node/promises/group-promises.ts";
+import { GROUP_OF_MACHINE, type RaftGroup } from "../../node/raft-group.ts";
+import type { StateMachine } from "../../node/state-machine.ts";
+import { snapshotOf, snapshotPauseOf } from "../../node/objects/object-snapshot.ts";
 import { comparedPart, type Outcome, outcomeOfThrown, resultOf } from "./outcome.ts";
-import { restoreValue } from "./restore-value.ts";
-import { StateCheck } from "./state-check.ts";
+import { restoreValue } from "../../node/objects/restore-value.ts";
+import { StateCheck } from "../../node/objects/state-check.ts";
 
 const SNAPSHOT_FORMAT = 1;
 

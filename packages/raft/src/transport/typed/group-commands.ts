@@ -1,0 +1,33 @@
+import { CommandTable, type Handler, type IncomingRequest, ServiceError, Status } from "@dt/rpc";
+import { ERROR_RESPONSES } from "@dt/rpc/internal";
+import { countingWrites, PROMISE_FAILURES } from "../../node/promises/handler-writes.ts";
+import { asServiceError } from "../handlers/request-failure.ts";
+
+const FIRST_APPLICATION_COMMAND = 256;
+
+/** The commands of a group. Their handlers can leave the errors of the group's promises uncaught. */
+export class GroupCommands extends CommandTable {
+  constructor() {
+    super();
+    ERROR_RESPONSES.add(responseTo);
+  }
+
+  override find(command: number): Handler | null {
+    const handler = super.find(command);
+    return handler === null || command < FIRST_APPLICATION_COMMAND
+      ? handler
+      : countingWrites(handler);
+  }
+}
+
+function responseTo(thrown: unknown, request: IncomingRequest): ServiceError | null {
+  const failure = PROMISE_FAILURES.get(thrown as object);
+  if (failure?.groupId !== request.groupId) {
+    return null;
+  }
+  const { error, writes } = failure;
+  const code = error.code === "DT_RAFT_NOT_LEADER" ? "DT_RAFT_LEADERSHIP_LOST" : error.code;
+  return writes.count === 0
+    ? asServiceError(error)
+    : new ServiceError(Status.internal, code, error.message);
+}
