@@ -165,26 +165,6 @@ test("a replica read waits for the same read on another node, unless that is kno
   expect(calls.has(1, false)).toBe(true);
 });
 
-test("by default, a method waits for an ended node for 30 seconds", async () => {
-  let nowMs = 0;
-  const timers: (() => void)[] = [];
-  const calls = new SlowCalls({
-    group: { options: { electionTimeoutMinMs: 1500, heartbeatMs: 300 } },
-    nowMs: () => nowMs,
-    after: (_: number, work: () => void) => timers.push(work),
-    askMembers: () => Promise.resolve(new Map([[2, null]])),
-  } as never);
-  calls.note({ key: 1, ms: 5000, state: "killed", method: "search", nodeId: 2 });
-  for (nowMs of [29_000, 30_000]) {
-    timers.splice(0).forEach((work) => work());
-    await new Promise(setImmediate);
-    expect([calls.holds("search", true), calls.holds("add", false)]).toEqual([
-      nowMs < 30_000,
-      false,
-    ]);
-  }
-});
-
 test("a call does not wait for a whole round of live reads", async () => {
   let runs = 0;
   const Pages = defineService({

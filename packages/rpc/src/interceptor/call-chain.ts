@@ -6,7 +6,6 @@ import type { Connection } from "../api.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 import type { Interceptor } from "./interceptor.ts";
-import type { Metadata } from "../wire/metadata.ts";
 
 /** The call interceptors of one server or client. */
 export class CallChain {
@@ -28,7 +27,6 @@ export class CallChain {
     timeoutMs: number,
     traceparent: string | null,
     completion: CallCompletion,
-    metadata: Metadata,
   ): CallContext {
     const context = new CallContext(
       connection,
@@ -39,7 +37,6 @@ export class CallChain {
       completion,
       this,
     );
-    context.metadata = metadata;
     for (const interceptor of this.#interceptors) {
       try {
         this.#watch(interceptor.onCall?.(context), command);

@@ -1,7 +1,6 @@
 import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
 import type { RpcError } from "../errors.ts";
-import { type Metadata, NO_METADATA } from "../wire/metadata.ts";
 
 const NOTHING: Buffer = Buffer.alloc(0);
 
@@ -32,8 +31,6 @@ export class CallContext implements CallCompletion {
   end = 0;
   readonly #completion: CallCompletion;
   readonly #chain: Chain;
-  /** Private, so that it is not logged with the context. */
-  #metadata = NO_METADATA;
 
   constructor(
     connection: Connection,
@@ -51,15 +48,6 @@ export class CallContext implements CallCompletion {
     this.traceparent = traceparent;
     this.#completion = completion;
     this.#chain = chain;
-  }
-
-  /** The metadata to send. `onCall` may replace it, as in `context.metadata = { ...context.metadata, token }`. */
-  get metadata(): Metadata {
-    return this.#metadata;
-  }
-
-  set metadata(metadata: Metadata) {
-    this.#metadata = metadata;
   }
 
   /** The name of the typed method. Null for a call by command number. */

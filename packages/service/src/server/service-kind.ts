@@ -79,7 +79,6 @@ export function serviceKind(
         );
         const context = new ShardContext(replica, group, logger, () => randomUUID());
         const served = new Shard(shard, context, isSqlite ? node.hasSpace : () => true);
-        served.slowCalls.isolatesMethods = options.isolateSlowMethods === true;
         const live = new LiveReads(context, served);
         const timers = new Timers(context, served);
         running = { context, parts: [served, live, timers] };

@@ -198,8 +198,7 @@ export class Shard {
     const key = keyOf(route.command, body, start, end, call);
     const isForAnyReplica = mode === ReadMode.stale || mode === ReadMode.replica;
     const { slowCalls } = this;
-    const mayWait =
-      slowCalls.has(key, isForAnyReplica) || slowCalls.holds(version.name, isForAnyReplica);
+    const mayWait = slowCalls.has(key, isForAnyReplica) || slowCalls.holds(version.name);
     if (!isPromise(input) && !mayWait) {
       this.#checkShard(input, mode, body, start, end);
       this.#run(route, version, mode, input, end - start, key, call);

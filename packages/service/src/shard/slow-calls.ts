@@ -6,8 +6,6 @@ import { REPORT_MS, type SlowCall } from "../watchdog/protocol.ts";
 import type { Call, ShardContext } from "./shard-context.ts";
 
 const REMEMBERED_MS = 60_000;
-/** Without `isolateSlowMethods`, a method waits this long for the restart of the node that it has ended. */
-const HELD_MS = 30_000;
 /** If the reports of a running call end, its node has failed. The call then waits for this time, plus as long as it had run. */
 const SILENCE_MS = 2000;
 /** A client retries immediately, so the response to a call that must wait is delayed. */
@@ -41,8 +39,6 @@ export function keyOf(
 
 /** Remembers the calls that have blocked a member of the shard, so that their retries do not block the other members too. */
 export class SlowCalls {
-  /** The option `isolateSlowMethods`. */
-  isolatesMethods = false;
   readonly #context: ShardContext;
   readonly #calls = new Map<number, KnownCall>();
   /** The last report of each node that is unavailable because of a method. */
@@ -59,14 +55,11 @@ export class SlowCalls {
   }
 
   /** Whether all calls of this method must wait for another node. */
-  holds(name: string, isForAnyReplica: boolean): boolean {
+  holds(name: string): boolean {
     if (this.#blocked.size === 0) {
       return false;
     }
-    const slowMs =
-      isForAnyReplica && !this.isolatesMethods
-        ? Infinity
-        : this.#context.group.options.electionTimeoutMinMs / 2;
+    const slowMs = this.#context.group.options.electionTimeoutMinMs / 2;
     for (const { method, state, ms } of this.#blocked.values()) {
       if (method === name && (state === "killed" || ms >= slowMs)) {
         return true;
@@ -80,11 +73,7 @@ export class SlowCalls {
       this.#blocked.delete(call.nodeId);
     } else if (call.nodeId !== undefined) {
       this.#blocked.set(call.nodeId, call);
-      this.#awaitNode(
-        call.nodeId,
-        call,
-        this.#context.nowMs() + (this.isolatesMethods ? Infinity : HELD_MS),
-      );
+      this.#awaitNode(call.nodeId, call);
     }
     const { key, ms, state } = call;
     const keptMs = Math.min(state === "running" ? SILENCE_MS + ms : Infinity, REMEMBERED_MS);
@@ -127,10 +116,7 @@ export class SlowCalls {
   ): Promise<ServiceError | null> {
     const { group } = this.#context;
     const isKnown = this.has(key, isForAnyReplica);
-    if (
-      this.holds(name, isForAnyReplica) &&
-      (!isKnown || this.#calls.get(key)?.state === "returned")
-    ) {
+    if (this.holds(name) && (!isKnown || this.#calls.get(key)?.state === "returned")) {
       return this.#retryLater(
         `${name} has blocked another node, and waits until that node is back`,
       );
@@ -170,13 +156,13 @@ export class SlowCalls {
     return new ServiceError(Status.notReady, BLOCKED, message);
   }
 
-  /** Forgets a report when its node responds or is no longer a member, or at `endMs`. */
-  #awaitNode(nodeId: number, call: SlowCall, endMs: number): void {
+  /** Forgets a report when its node responds or is no longer a member. */
+  #awaitNode(nodeId: number, call: SlowCall): void {
     const context = this.#context;
     const isLast = (): boolean => this.#blocked.get(nodeId) === call;
     const check = async (): Promise<void> => {
-      if ((await context.askMembers()).get(nodeId) === null && context.nowMs() < endMs) {
-        this.#awaitNode(nodeId, call, endMs);
+      if ((await context.askMembers()).get(nodeId) === null) {
+        this.#awaitNode(nodeId, call);
       } else if (isLast()) {
         this.#blocked.delete(nodeId);
       }

@@ -40,7 +40,7 @@ async function follow(
   key: number,
 ): Promise<void> {
   let [ms, reportMs, logMs] = [TICK_MS, REPORT_MS, LOG_MS];
-  const suspect = Atomics.load(shared, Slot.isSuspect) === 1 && { method, nodeId: replica.nodeId };
+  const suspect = replica.isolatingId !== undefined && { method, nodeId: replica.isolatingId };
   let peers: PeerReports | undefined;
   const log = (message: string, more?: object): void =>
     print(message, { service: replica.service, groupId: replica.groupId, method, ms, ...more });

@@ -4,12 +4,10 @@ import type { GroupNode } from "@dt/cluster";
 import type { Logger, RaftGroup } from "@dt/raft";
 import type { ClientTls } from "@dt/rpc";
 import { CREDENTIAL_SOURCES } from "@dt/rpc/internal";
-import { REPORT_MS, Slot, type WatchedReplica } from "./protocol.ts";
+import { Slot, type WatchedReplica } from "./protocol.ts";
 
 /** The thread's copy of the members and the certificates is at most this old when a method starts. */
 const REFRESH_MS = 1000;
-/** For this many refreshes after a quick run, a slow run is attributed to its input. */
-const QUICK_TICKS = 600;
 
 /** Limits how long one call may block a node. */
 export interface WatchdogOptions {
@@ -23,8 +21,7 @@ export interface WatchdogOptions {
   readonly maxBlockMs?: number | undefined;
   /**
    * While a method blocks a node, or has ended one that has not returned, all its calls wait on the other nodes. One method then cannot
-   * take the majority, but its quick calls wait too. By default, that applies only with `maxBlockMs`, until 30 seconds after the node has ended, and to a method
-   * without a quick run in the last ten minutes. With false, only the same call waits.
+   * take the majority, but its quick calls wait too. Default false: only the same call waits.
    */
   readonly isolateSlowMethods?: boolean | undefined;
 }
@@ -41,12 +38,8 @@ export class Watchdog {
   readonly #id = ++lastId;
   readonly #methods: string[] = [];
   readonly #describe: () => WatchedReplica;
-  readonly #timer = setInterval(() => this.#tick++, REFRESH_MS).unref();
-  /** The tick of each method's last quick run. */
-  readonly #quickTicks: number[] = [];
-  readonly #isolates: boolean | undefined;
-  #tick = 0;
-  #describedTick = 0;
+  readonly #timer = setInterval(() => (this.#isCurrent = false), REFRESH_MS).unref();
+  #isCurrent = false;
 
   constructor(
     service: string,
@@ -54,16 +47,15 @@ export class Watchdog {
     node: GroupNode,
     maxBlockMs: number,
     logger: Logger,
-    isolateSlowMethods?: boolean,
+    isolateSlowMethods: boolean = false,
   ) {
-    this.#isolates = isolateSlowMethods ?? (maxBlockMs < Infinity ? undefined : false);
     void startWatchdog(logger);
     this.#describe = () => {
       const { tls, auth } = node.peerSecurity?.().clientOptions ?? {};
       return {
         service,
         groupId: group.groupId,
-        nodeId: group.nodeId,
+        isolatingId: isolateSlowMethods ? group.nodeId : undefined,
         methods: this.#methods,
         maxBlockMs,
         peers: group.configuration.members
@@ -78,10 +70,9 @@ export class Watchdog {
   /** Starts a run, which replaces the current one. */
   enter(method: string, key: number): void {
     let at = this.#methods.indexOf(method);
-    if (at < 0 || this.#describedTick !== this.#tick) {
+    if (at < 0 || !this.#isCurrent) {
       at = at < 0 ? this.#methods.push(method) - 1 : at;
-      this.#describedTick = this.#tick;
-      this.#quickTicks[at] ??= -QUICK_TICKS;
+      this.#isCurrent = true;
       thread?.postMessage([this.#id, this.#describe()], []);
     }
     // The thread reads the others only after `run` has been unchanged for a tick, so these need no atomic stores.
@@ -89,23 +80,16 @@ export class Watchdog {
     shared[Slot.replica] = this.#id;
     shared[Slot.method] = at;
     shared[Slot.key] = key;
-    shared[Slot.isSuspect] = Number(
-      this.#isolates ?? this.#tick - (this.#quickTicks[at] as number) >= QUICK_TICKS,
-    );
   }
 
   /** Ends the run. Returns its milliseconds without pauses of the process, or 0 if it was short or has already ended. */
   leave(): number {
     const run = shared[Slot.run];
     shared[Slot.run] = 0;
-    if (run === 0) {
+    if (run === 0 || shared[Slot.seenRun] !== run) {
       return 0;
     }
-    const ms = shared[Slot.seenRun] === run ? Atomics.exchange(shared, Slot.seenMs, 0) : 0;
-    if (ms < REPORT_MS) {
-      this.#quickTicks[shared[Slot.method] as number] = this.#tick;
-    }
-    return ms;
+    return Atomics.exchange(shared, Slot.seenMs, 0);
   }
 
   close(): void {
