@@ -246,7 +246,7 @@ export type RaftFault =
    * The `apply` of `createStateMachine` threw, or its result is not JSON. Its changes until then remain.
    * Remedy: Fix the `cause`. To reject a command, throw a `ServiceError`.
    */
-  | { readonly code: "DT_RAFT_COMMAND_FAILED" }
+  | { readonly code: "DT_RAFT_COMMAND_FAILED"; readonly reason: string }
   /**
    * A stream of `createGroupClient` lost its node after the first message.
    * Remedy: Pass the request as a function of the last message, so that the stream resumes.
@@ -396,7 +396,7 @@ function describe(fault: RaftFault): string {
         ? "this node is not the leader, and the leader is unknown"
         : `this node is not the leader; the leader is node ${fault.leader.nodeId} at ${addressText(fault.leader)}`;
     case "DT_RAFT_COMMAND_FAILED":
-      return "apply failed, and may have changed the state; see the cause";
+      return `apply failed, and may have changed the state: ${fault.reason}`;
     case "DT_RAFT_STREAM_INTERRUPTED":
       return `the stream of ${fault.method} was interrupted; to resume it, pass the request as a function of the last message`;
     case "DT_RAFT_LEADERSHIP_LOST":

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import {
   bidiStream,
   clientStream,
@@ -140,16 +140,26 @@ test("an oversized stream message names the limit", async () => {
   );
 });
 
-test("metadata combines the client's, the call's and an interceptor's", async () => {
-  const { sample } = await start(
-    [{ onCall: (call) => void (call.metadata = { ...call.metadata, c: "3" }) }],
-    { a: "1", b: "1", d: "1" },
-  );
-  expect(await sample.metadata(undefined, { metadata: { b: "2", d: undefined } })).toEqual({
+test("a call adds to the client's metadata, and overrides it", async () => {
+  const { sample } = await start([], { a: "1", b: "1", c: "1" });
+  expect(await sample.metadata(undefined, { metadata: { b: "2", c: undefined } })).toEqual({
     a: "1",
     b: "2",
-    c: "3",
   });
+});
+
+test("an interceptor that would be skipped causes a warning", async () => {
+  using emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  await start([
+    { onAnswer() {} },
+    { onAnswer() {} },
+    { onRequest() {}, onAnswer() {} },
+    (() => {}) as Interceptor,
+  ]);
+  expect(emit.mock.calls.map(([message]) => String(message).split(" is ignored")[0])).toEqual([
+    "interceptors[2].onRequest",
+    "interceptors[3]",
+  ]);
 });
 
 test("metadata reaches neither nested calls nor logs", async () => {

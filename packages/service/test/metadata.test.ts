@@ -21,8 +21,8 @@ test("a method without state gets the call's metadata", async () => {
     methods: ({ call }) => ({ tenant: call((_, { metadata }) => metadata?.["tenant"] ?? "none") }),
   });
   await using server = await serve(service, { listen: "127.0.0.1:0" });
-  await using client = await connect(service, server.endpoint);
-  expect([await client.tenant(undefined, of("a")), await client.tenant()]).toEqual(["a", "none"]);
+  await using client = await connect(service, server.endpoint, of("b"));
+  expect([await client.tenant(undefined, of("a")), await client.tenant()]).toEqual(["a", "b"]);
 });
 
 test(

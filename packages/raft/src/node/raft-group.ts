@@ -45,6 +45,7 @@ import type { TransportReceiver } from "./transport.ts";
 import { nodeIdOf, type Configuration } from "../core/membership/membership.ts";
 import { is, warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { readBarrier, type ReadBarrierOptions, write } from "./promises/group-promises.ts";
+import { currentWrites, PROMISE_FAILURES } from "./promises/handler-writes.ts";
 
 const CHANGE_NAMES: OptionNames<ChangeOptions> = {
   timeoutMs: true,
@@ -316,6 +317,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     end: number,
     proposal: Proposal<R>,
   ): void {
+    currentWrites().count++;
     this.#parts.proposals.propose(bizType, payload, start, end, proposal);
   }
 
@@ -549,12 +551,13 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       names?.includes(capability) === true ? [] : id,
     );
     if (nodeIds.length > 0) {
-      throw new RaftError({
-        code: "DT_RAFT_UNSUPPORTED",
-        groupId: this.groupId,
-        capability,
-        nodeIds,
-      });
+      const { groupId } = this;
+      const error = new RaftError({ code: "DT_RAFT_UNSUPPORTED", groupId, capability, nodeIds });
+      // The handlers of other state machines respond with DT_RPC_HANDLER_FAILED, as in earlier releases.
+      if (GROUP_OF_MACHINE.has(this.stateMachine)) {
+        PROMISE_FAILURES.set(error, { error, groupId, writes: currentWrites() });
+      }
+      throw error;
     }
   }
 

@@ -49,7 +49,7 @@ async function start() {
     delete steps[name];
     await step?.();
   };
-  const machines = servers.map(() => createStock());
+  const machines = servers.map(() => Object.assign(createStock(), { replicaDigestEveryMs: 100 }));
   const groups = await Promise.all(
     machines.map((stock, at) =>
       servers[at]!.addGroup({
@@ -152,10 +152,14 @@ test("a follower redirects, and reads only with anyMember", async () => {
   expect(await machines[2]!.read((state) => state.get("a"), { anyMember: true })).toBe(4);
 });
 
-test("a session call cannot write twice", async () => {
+test("a session call cannot write twice, and a rejected second write reports the first", async () => {
   const { stock } = await start();
   await expect(stock.addTwice(1)).rejects.toMatchObject({ mayHaveExecuted: true });
   expect(await stock.addTwice(1, { session: false })).toBe(3);
+  await expect(stock.addTwice(-2, { session: false })).rejects.toMatchObject({
+    remoteCode: "EMPTY",
+    mayHaveExecuted: true,
+  });
 });
 
 test("an apply that throws fails only its command, equally on all replicas", async () => {
@@ -199,13 +203,34 @@ test("a stream resumes on the next leader only if its request says where", async
 test("snapshot format 1 opens, and a state that it cannot hold is rejected", async () => {
   const stock = createStock();
   await stock.restoreSnapshot!(
-    Readable.from([Buffer.from("ff0f41034902490e3b220161490a3a02240003", "hex")]),
+    Readable.from([Buffer.from("ff0f41044902490e3b220161490a3a024100240000240004", "hex")]),
     6,
   );
   expect([stock.state, stock.replicaDigest!()]).toEqual([new Map([["a", 5]]), "7"]);
   stock.state.set("b", new Sum() as never);
   expect(() => stock.takeSnapshot!(6)).toThrow("an instance of Sum");
   expect(() => createStateMachine({ state: new Sum(), apply() {} })).toThrow("an instance of Sum");
+});
+
+test("a restored state gets the fields of a new version, but no deleted one", async () => {
+  const before = createStateMachine({
+    state: { deleted: 1, kept: 1 } as Record<string, number>,
+    apply() {},
+  });
+  delete before.state["deleted"];
+  before.state["kept"] = 2;
+  const after = createStateMachine({ state: { deleted: 1, kept: 1, added: 1 }, apply() {} });
+  await after.restoreSnapshot!(Readable.from([before.takeSnapshot!(6).next(4096)]), 6);
+  expect(after.state).toEqual({ kept: 2, added: 1 });
+});
+
+test("a replica with other results stops serving linearizable reads", async () => {
+  const { machines } = await start();
+  const read = () =>
+    machines[2]!.read((state) => state.get("a"), { anyMember: true }).catch(({ code }) => code);
+  await expect.poll(read).toBe(0);
+  machines[2]!.state.set("a", -1e9);
+  await expect.poll(() => machines[0]!.write(1).then(read)).toBe("DT_RAFT_NOT_LEADER");
 });
 
 test("replicas agree through crashes and snapshots", async () => {

@@ -25,7 +25,7 @@ import type { Status } from "../wire/status.ts";
 import type * as api from "../api.ts";
 import { Caller } from "../service/caller.ts";
 import { Capability } from "../wire/capabilities.ts";
-import { encodeMetadata, NO_METADATA } from "../wire/metadata.ts";
+import { encodeMetadata } from "../wire/metadata.ts";
 
 export interface ConnectionDeps extends PipelineDeps {
   /** Called when the peer stops accepting new calls. Calls in flight still complete. */
@@ -166,7 +166,6 @@ export class Connection extends Caller implements api.Connection {
     }
     let traceparent = parent === null ? null : parent.traceparent;
     const limitMs = parent === null ? timeoutMs : timeWithin(parent, timeoutMs);
-    let metadata = parent?.outgoingMetadata ?? NO_METADATA;
     let outcome = completion;
     if (Number.isNaN(limitMs)) {
       // Checked before the interceptors, which expect an outcome for every call that they see.
@@ -174,16 +173,7 @@ export class Connection extends Caller implements api.Connection {
     }
     if (this.#callChain !== null) {
       const chain = this.#callChain;
-      const context = chain.enter(
-        this,
-        command,
-        groupId,
-        limitMs,
-        traceparent,
-        completion,
-        metadata,
-      );
-      metadata = context.metadata;
+      const context = chain.enter(this, command, groupId, limitMs, traceparent, completion);
       traceparent = context.traceparent;
       outcome = context;
     }
@@ -192,7 +182,8 @@ export class Connection extends Caller implements api.Connection {
       pipeline.outcome.fail(outcome, withoutStack(this.#lifecycle.callFault));
       return 0;
     }
-    const json = metadata === NO_METADATA ? null : encodeMetadata(metadata);
+    const metadata = parent?.outgoingMetadata;
+    const json = metadata === undefined ? null : encodeMetadata(metadata);
     if (
       json !== null &&
       (typeof json !== "string" || !this.peer.capabilities.includes(Capability.metadata))

@@ -1,5 +1,6 @@
-import { is, type Rule, type Rules } from "@dt/codec/internal";
+import { is, type Rule, type Rules, warnOnce } from "@dt/codec/internal";
 import { CALLBACK, checker, openOptions } from "./option-check.ts";
+import { RpcMetrics } from "../interceptor/metrics.ts";
 
 const HOOKS = callbacks(
   "onRequest",
@@ -22,8 +23,25 @@ export const LOGGER: Rule = is.shape(LEVELS, (value, name, problems) => {
   return isObject;
 });
 
-const INTERCEPTOR: Rule = (value, name, problems) =>
-  openOptions(HOOKS, `${name}.`, is.objectOrClass, null)(value, name, problems);
+const INTERCEPTOR: Rule = (value, name, problems) => {
+  if (!openOptions(HOOKS, `${name}.`, is.objectOrClass, null)(value, name, problems)) {
+    return false;
+  }
+  const has = (hook: string): boolean => Boolean(Reflect.get(value as object, hook));
+  if (typeof value === "function" && !Object.keys(HOOKS).some(has)) {
+    warnOnce(`${name} is ignored; pass an object such as { onRequest }`, "OptionWarning");
+  } else if (
+    has("onRequest") &&
+    (has("onArrival") || has("onAnswer")) &&
+    !(value instanceof RpcMetrics)
+  ) {
+    warnOnce(
+      `${name}.onRequest is ignored beside onArrival or onAnswer; use two interceptors`,
+      "OptionWarning",
+    );
+  }
+  return true;
+};
 
 const COMMON_DEPS = {
   logger: is.nullable(LOGGER),

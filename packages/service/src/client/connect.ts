@@ -68,7 +68,7 @@ export async function connect<S extends Service>(
   };
   const resolved = checker.resolve<ConnectOptions>(
     options,
-    { ...CONNECT_DEFAULTS, timeoutMs: 10_000, groupId, waitForServer: false },
+    { ...CONNECT_DEFAULTS, timeoutMs: 10_000, groupId, waitForServer: false, metadata: undefined },
     RULES,
   );
   checker.check({ service: name, endpoints }, { service: RULES.service, endpoints: is.string });

@@ -10,6 +10,8 @@ export interface ConnectOptions extends LoginOptions {
   readonly zone?: string | undefined;
   /** The `groupId` of the service. Default: that of the definition, or 2 if only the name is passed. */
   readonly groupId?: number | undefined;
+  /** The metadata of `connect` itself and of every call. A call can add or override names. Default: none. */
+  readonly metadata?: Metadata | undefined;
 }
 
 /** The options of one call. */

@@ -8,8 +8,9 @@ import {
   type Responses,
   RpcError,
   RpcPool,
+  type Metadata,
 } from "@dt/rpc";
-import { linkOptionsOf } from "@dt/rpc/internal";
+import { linkOptionsOf, mergeMetadata } from "@dt/rpc/internal";
 import {
   describeCommand,
   type Description,
@@ -68,10 +69,28 @@ export async function openTransport(
     options.waitForServer === true ? timeoutMs : 0,
   );
   if (pool.connection?.peer.clusterId === "") {
-    return poolTransport(service, pool, timeoutMs);
+    return withMetadata(poolTransport(service, pool, timeoutMs), options.metadata);
   }
   await pool.close();
-  return raftTransport(service, new RaftClient({ endpoints, timeoutMs, zone, rpc }), groupId);
+  const raft = new RaftClient({ endpoints, timeoutMs, zone, rpc });
+  return withMetadata(raftTransport(service, raft, groupId), options.metadata);
+}
+
+/** Adds the defaults. It also copies a call's metadata, which a retry reads again. */
+function withMetadata(transport: Transport, defaults: Metadata | undefined): Transport {
+  const merged = (options: CallOptions = {}): CallOptions =>
+    (defaults ?? options.metadata) === undefined
+      ? options
+      : { ...options, metadata: mergeMetadata(defaults, options.metadata) };
+  const watch = transport.watch?.bind(transport);
+  return {
+    describe: (isFirst, options) => transport.describe(isFirst, merged(options)),
+    call: (method, shard, input, options) => transport.call(method, shard, input, merged(options)),
+    ...(watch && {
+      watch: (command, shard, input, options) => watch(command, shard, input, merged(options)),
+    }),
+    close: () => transport.close(),
+  };
 }
 
 async function openPool(options: PoolOptions, waitMs: number): Promise<RpcPool> {

@@ -2,12 +2,7 @@ import { is, rejectAtCaller } from "@dt/codec/internal";
 import { checker, RaftError } from "../../errors.ts";
 import { hasSessionEntry } from "../sessions/session-call.ts";
 import { asAsync, type Proposal, type ReadWaiter, type StateMachine } from "../state-machine.ts";
-import {
-  countWrite,
-  currentWrites,
-  type HandlerWrites,
-  PROMISE_FAILURES,
-} from "./handler-writes.ts";
+import { startCounting, type HandlerWrites, PROMISE_FAILURES } from "./handler-writes.ts";
 
 /** The options of `RaftGroup.readBarrier`. */
 export interface ReadBarrierOptions {
@@ -42,7 +37,7 @@ export function write<R>(group: Group<R>, bytes: Uint8Array, bizType: number): P
     const payload = Buffer.isBuffer(bytes)
       ? bytes
       : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const writes = countWrite();
+    const writes = startCounting();
     const fail = (error: RaftError): void => {
       writes.count -= error.mayHaveExecuted ? 0 : 1;
       succeed(rejectForHandler(error, group.groupId, writes));
@@ -67,7 +62,7 @@ export function readBarrier<R, T>(
     const anyMember =
       options &&
       checker.resolve(options, { anyMember: false }, { anyMember: is.boolean }).anyMember;
-    const writes = currentWrites();
+    const writes = startCounting();
     const ready = (): void => {
       try {
         resolve(read?.() as T);

@@ -7,7 +7,7 @@ export interface HandlerWrites {
   count: number;
 }
 
-/** Null until the first `RaftGroup.write`, so that other programs pay nothing. */
+/** Null until the promise API is first used, so that other programs pay nothing. */
 let storage: AsyncLocalStorage<HandlerWrites> | null = null;
 /** Shared by the handlers that started before that. */
 const earlier: HandlerWrites = { count: 0 };
@@ -16,11 +16,15 @@ export function currentWrites(): HandlerWrites {
   return storage?.getStore() ?? earlier;
 }
 
-export function countWrite(): HandlerWrites {
+export function startCounting(): HandlerWrites {
   storage ??= new AsyncLocalStorage();
-  const writes = currentWrites();
-  writes.count++;
-  return writes;
+  return currentWrites();
+}
+
+/** Discounts a write that the state machine has rejected. Returns whether the current handler has made another. */
+export function discountWrite(): boolean {
+  const writes = storage?.getStore();
+  return writes !== undefined && --writes.count > 0;
 }
 
 /** Gives each run of the handler its own count. */

@@ -1,4 +1,5 @@
 import { buffer } from "node:stream/consumers";
+import { isAsyncFunction } from "node:util/types";
 import { serialize } from "node:v8";
 import { crc32 } from "node:zlib";
 import { decodeJson, encodeJson, is } from "@dt/codec/internal";
@@ -10,6 +11,7 @@ import { snapshotOf, snapshotPauseOf } from "../../node/objects/object-snapshot.
 import { comparedPart, type Outcome, outcomeOfThrown, resultOf } from "./outcome.ts";
 import { restoreValue } from "../../node/objects/restore-value.ts";
 import { StateCheck } from "../../node/objects/state-check.ts";
+import { startCounting } from "../../node/promises/handler-writes.ts";
 
 const SNAPSHOT_FORMAT = 1;
 
@@ -17,7 +19,7 @@ const SNAPSHOT_FORMAT = 1;
 export interface StateMachineOptions<State, Command, Result> {
   /**
    * The initial state, which is copied. It may contain primitives, plain objects, arrays, maps, sets, dates and typed arrays, but no
-   * class instances. It must be the same on all nodes, and must not change in a later version.
+   * class instances. It must be the same on all nodes. A later version may only add top-level fields, which a restored state then gets too.
    */
   readonly state: State;
   /**
@@ -51,7 +53,10 @@ const RULES = {
     "an object, an array or a map",
     (state: unknown) => typeof state === "object" && state !== null,
   ),
-  apply: is.func,
+  apply: is.matching(
+    "a synchronous function",
+    (apply: unknown) => typeof apply === "function" && !isAsyncFunction(apply),
+  ),
   replicaCapabilities: is.optional(is.arrayOf(is.string)),
 };
 
@@ -64,7 +69,8 @@ function invalidState(problem: string): RaftError {
 }
 
 /**
- * Creates a state machine in memory, with snapshots and sessions. Replicas compare their results to detect a divergence.
+ * Creates a state machine in memory, with snapshots and sessions. Replicas compare their results every ten seconds. One that differs
+ * from the majority logs an error, gives up its leadership and rejects linearizable reads.
  * A snapshot blocks the event loop while it serializes the state. Throws DT_RAFT_OPTIONS.
  */
 export function createStateMachine<State extends object, Command, Result>(
@@ -77,7 +83,11 @@ export function createStateMachine<State extends object, Command, Result>(
   if (problem !== null) {
     throw invalidState(problem);
   }
-  let state = restoreValue(serialize(initial)) as State;
+  const initialBytes = serialize(initial);
+  let state = restoreValue(initialBytes) as State;
+  /** The initial fields of every version that this state has passed through. */
+  let fields = Object.keys(state);
+  let outvotedIndex = 0;
   let checksum = 0;
   const group = (): RaftGroup<Outcome> => {
     const opened = GROUP_OF_MACHINE.get(machine);
@@ -111,20 +121,33 @@ export function createStateMachine<State extends object, Command, Result>(
         results.push(outcome);
       }
     },
+    onOutvoted: (index) => void (outvotedIndex = index),
+    get outvotedIndex() {
+      return outvotedIndex;
+    },
     replicaDigest: () => String(checksum),
     snapshotPauseMs: () => snapshotPauseOf(state),
     takeSnapshot: () =>
-      snapshotOf(state, () => serialize([SNAPSHOT_FORMAT, checksum, state]), invalidState),
+      snapshotOf(state, () => serialize([SNAPSHOT_FORMAT, checksum, state, fields]), invalidState),
     async restoreSnapshot(chunks) {
       const saved = restoreValue(await buffer(chunks));
       if (!Array.isArray(saved) || saved[0] !== SNAPSHOT_FORMAT) {
         throw invalid("the snapshot belongs to another state machine, or to a later version of dt");
       }
-      [, checksum, state] = saved as [number, number, State];
+      [, checksum, state, fields] = saved as [number, number, State, string[]];
+      const known = new Set(fields);
+      for (const [name, value] of Object.entries(restoreValue(initialBytes) as State)) {
+        if (!known.has(name)) {
+          fields.push(name);
+          Reflect.set(state, name, Object.hasOwn(state, name) ? Reflect.get(state, name) : value);
+        }
+      }
+      outvotedIndex = 0;
     },
     encodeResult: ({ text }: Outcome) => Buffer.from(text),
     decodeResult: (bytes): Outcome => ({ text: bytes.toString() }),
   };
   GROUP_OF_MACHINE.set(machine, null);
+  startCounting();
   return machine;
 }

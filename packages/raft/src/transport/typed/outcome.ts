@@ -1,7 +1,9 @@
 // Sessions store these texts; see docs/internals/log-format.md.
-import { ServiceError } from "@dt/rpc";
+import { ServiceError, Status } from "@dt/rpc";
 import { RAW } from "@dt/rpc/internal";
+import { messageOf } from "@dt/codec/internal";
 import { RaftError } from "../../errors.ts";
+import { discountWrite } from "../../node/promises/handler-writes.ts";
 
 const THROWN = "!";
 
@@ -40,9 +42,13 @@ export function resultOf({ text, cause }: Outcome): unknown {
     return text === "" ? undefined : JSON.parse(text);
   }
   if (text === THROWN) {
-    throw new RaftError({ code: "DT_RAFT_COMMAND_FAILED" }, { cause });
+    throw new RaftError(
+      { code: "DT_RAFT_COMMAND_FAILED", reason: messageOf(cause ?? "an earlier attempt threw") },
+      { cause },
+    );
   }
   const [status, code, message, detail] = JSON.parse(text.slice(1)) as Rejection;
-  const rejection = new ServiceError(status, code, message);
+  // Only `internal` tells the client that its call has changed something.
+  const rejection = new ServiceError(discountWrite() ? Status.internal : status, code, message);
   throw detail === null ? rejection : rejection.with(RAW, Buffer.from(detail, "base64"));
 }
