@@ -4,6 +4,8 @@ import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { startCluster, type Cluster } from "@dt/server";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { ClusterAcl } from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
 import { dt } from "./run-dt.kit.ts";
 
 const directory = scratchDirectory(afterAll);
@@ -121,4 +123,15 @@ it("lets a user with one prefix run every command within it", async () => {
     "1 leaves stored, 1 keys removed\n",
   );
   expect(await run("alice", "kv history -r team")).toMatch(/^1 dt: DT_KV_DENIED: /u);
+});
+
+it("shows and revokes a byte prefix", async () => {
+  await using raft = new RaftClient({
+    endpoints: cluster.endpoints,
+    rpc: { auth: scramCredentials("root", "root") },
+  });
+  await new ClusterAcl(raft).setBytePrefix("proxy", "read", "/apisix", 7);
+  expect(await run("root", "auth role")).toContain("/apisix (byte prefix)");
+  expect(await run("root", "auth revoke proxy /apisix --group 7")).toBe("done\n");
+  expect(await run("root", "auth role")).not.toContain("apisix");
 });

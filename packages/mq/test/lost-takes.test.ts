@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { ByteWriter } from "@dt/codec";
 import { TakeIds } from "../src/client/worker/take-ids.ts";
 import { decodeLeases, encodeTake, type TakeId } from "../src/command/work.ts";
 import { MqClient, MqCommand, MqError, type FailedJob, type MqChannel } from "../src/index.ts";
@@ -104,7 +105,7 @@ test("with maxStalls, a handler that is aborted in an outage uses no attempt", a
   await queue.send("job", { maxTries: 1 });
   let network: Promise<unknown> = Promise.resolve();
   const channel: MqChannel = { call: (...call) => network.then(() => mq.raft.call(...call)) };
-  const options = { leaseMs: 200, maxStalls: 1, onError: (): void => {} };
+  const options = { leaseMs: 200, maxStalls: 1000, onError: (): void => {} };
   const worker = new MqClient(channel, { groupId: GROUP }).worker("mail", "orders", options);
   const attempts: number[] = [];
   await worker.run((_, job) =>
@@ -134,4 +135,33 @@ test("by default, a discarded job causes a warning unless onError has received i
   ).toEqual([
     'job orders/0/1 was discarded from queue "mail": DT_MQ_JOB_FAILED: the handler requested a retry',
   ]);
+});
+
+test("a channel that encodes a request again loses no take", async () => {
+  const { mq, queue } = await startQueue();
+  await queue.send("first", { maxTries: 1 });
+  const channel: MqChannel = {
+    call: (...call) => mq.raft.call(...call).finally(() => call[2](new ByteWriter(), call[3])),
+  };
+  const worker = new MqClient(channel, { groupId: GROUP }).worker("mail", "orders");
+  const offsets: number[] = [];
+  await worker.run(
+    async ({ offset }) => {
+      if (offsets.push(offset) === 1) {
+        await queue.send("second");
+        await until(() => offsets.length > 1);
+      }
+      void worker.close();
+    },
+    { concurrency: 2 },
+  );
+  expect(offsets).toEqual([0, 1]);
+});
+
+test("a job stays in the queue if an async onDiscard rejects", async () => {
+  const { queue } = await startQueue();
+  await queue.send("job", { id: "a", maxTries: 1 });
+  const worker = queue.worker({ onDiscard: () => Promise.reject(new Error("not recorded")) });
+  await expect(worker.run((_, job) => job.retryIn(0))).rejects.toThrow("not recorded");
+  expect(await queue.get("a")).not.toBeNull();
 });

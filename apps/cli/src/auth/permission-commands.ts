@@ -7,6 +7,7 @@ import {
 } from "@dt/cluster";
 import { ReleaseKeys } from "@dt/kv/internal";
 import { Argument, Option, type Command } from "commander";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { withCluster } from "../client/connect.ts";
@@ -92,7 +93,14 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .addArgument(PREFIX)
     .addOption(NAMESPACE)
     .action((role: string, prefix: string, options: SpaceOptions) =>
-      changeEach(context, prefix, options, (acl, key) => acl.revoke(role, key, spaceOf(options))),
+      changeEach(
+        context,
+        prefix,
+        options,
+        async (acl, key) =>
+          (await acl.revoke(role, key, spaceOf(options))) ||
+          revokeBytePrefix(acl, role, prefix, options),
+      ),
     );
   groupCommand(auth, "quota")
     .description("set a quota on a prefix; without limits, list all quotas")
@@ -140,6 +148,28 @@ function groupCommand(auth: Command, name: string): Command {
 
 function spaceCommand(auth: Command, name: string): Command {
   return groupCommand(auth, name).option("--topic", "treat the prefix as a topic name", false);
+}
+
+/** Resolves with 0 if the role has no such byte prefix, or if the caller is no administrator and cannot see it. */
+async function revokeBytePrefix(
+  acl: ClusterAcl,
+  role: string,
+  prefix: string,
+  { group }: SpaceOptions,
+): Promise<number> {
+  if (group === CONFIG_GROUP_ID) {
+    return 0;
+  }
+  const shown = await acl
+    .show()
+    .catch((error: unknown) =>
+      errorCodeOf(error) === "DT_SERVER_RIGHTS_DENIED" ? null : Promise.reject(error),
+    );
+  const grants = shown?.roles.find(({ name }) => name === role)?.grants ?? [];
+  const isHeld = grants.some(
+    (each) => each.isBytePrefix === true && each.groupId === group && each.prefix === prefix,
+  );
+  return isHeld ? acl.setBytePrefix(role, null, prefix, group) : 0;
 }
 
 function spaceOf({ topic, group }: SpaceOptions): number | "topics" {

@@ -98,9 +98,7 @@ async function cancelJob(
     return mq.cancelJob(topic, queue, id);
   });
   if (!isCanceled) {
-    throw noJob(
-      `job ${JSON.stringify(id)} is running, finished, canceled or unknown; dt mq job abort stops a running job`,
-    );
+    throw noJob(`job ${JSON.stringify(id)} is running, finished, canceled or unknown`);
   }
   await printOutput(
     context,

@@ -4,7 +4,7 @@ import type { Decode, Encode, RpcError } from "@dt/rpc";
 export interface ChannelCallOptions {
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** The call is safe to execute twice, so it is retried if the response is lost. Each attempt encodes the argument again, and ends the previous attempt. */
+  /** The call is safe to execute twice, so it is retried if the response is lost. */
   readonly idempotent?: boolean | undefined;
   /** Sends the call to the node that `localReplica` returns. */
   readonly anyMember?: boolean | undefined;

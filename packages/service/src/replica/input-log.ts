@@ -4,7 +4,7 @@ import { crc32 } from "@dt/codec";
 import { commandOf } from "../definition/description.ts";
 import { isStrict, type ReplicatedService, type WriteContext } from "../definition/service.ts";
 import { decodeValue } from "../definition/values.ts";
-import { FAILED, Rejection, UNSUPPORTED } from "../errors.ts";
+import { FAILED } from "../errors.ts";
 import type { Backend, WriteStart } from "./backend.ts";
 import { Fit, isMigration, type Version, versionsOf } from "./capabilities.ts";
 import { DECLINED, encodeJson, type Entry, EntryKind, NO_RESULT, type Upgrade } from "./entries.ts";
@@ -12,19 +12,6 @@ import type { MethodRunner, Outcome } from "./method-runner.ts";
 import type { Mark, Progress } from "./progress.ts";
 
 export type Write = (state: unknown, input: unknown, context: WriteContext) => unknown;
-
-const UNLOGGED_METADATA: PropertyDescriptor = {
-  configurable: true,
-  get(): never {
-    throw new Rejection(
-      UNSUPPORTED,
-      "a write with state cannot read metadata, which is not replicated; pass the value in the input",
-    );
-  },
-  set(value: unknown): void {
-    Object.defineProperty(this, "metadata", { value, writable: true, enumerable: true });
-  },
-};
 
 /** The payload of a write once inputs are checked. Before that, it is `[caller, input]`. */
 interface CheckedInput {
@@ -199,7 +186,6 @@ export class InputLog {
     const { name, method } = version;
     const input = isOld ? payload[1] : payload.i;
     const context = { caller: isOld ? payload[0] : payload.c, now: timestampMs };
-    Object.defineProperty(context, "metadata", UNLOGGED_METADATA);
     const start = { seed: isOld ? index : payload.s, timestampMs, level };
     const outcome = this.#runner.write(name, start, this.#checksumBefore(index), (state) =>
       (method.run as Write)(state, input, context),

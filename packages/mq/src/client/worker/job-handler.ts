@@ -105,7 +105,7 @@ export class JobHandler {
       if (deadLetterTopic === null) {
         const cause = failure === undefined ? {} : { cause: failure };
         const error = new MqError({ code: "DT_MQ_JOB_FAILED", reason: attempt.error }, cause);
-        this.#options.onDiscard(error, failedJobOf(attempt, message));
+        await this.#options.onDiscard(error, failedJobOf(attempt, message));
         return null;
       }
       try {

@@ -10,7 +10,7 @@ export class TakeIds {
   /** Reported ranges stay, because a delayed take may still reach a later leader. */
   #lost: TakeId["lost"] = [];
 
-  /** Call for each transmission, including the channel's retries. */
+  /** Call only when no response to an earlier id can arrive. */
   next(): TakeId {
     if (this.#received < this.#sent) {
       const first = this.#lastWithJobs + 1;

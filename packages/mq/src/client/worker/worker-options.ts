@@ -79,10 +79,10 @@ export interface WorkerOptions {
   readonly onError?: (error: unknown, job?: FailedJob) => void;
   /**
    * Called with DT_MQ_JOB_FAILED before a job that has failed for good is discarded, because there is no `deadLetterTopic`.
-   * The `cause` is the handler's error, if it threw one. An error thrown here ends the worker, and the job stays in the queue.
+   * The `cause` is the handler's error, if it threw one. A promise is awaited. An error here ends the worker, and the job stays in the queue.
    * Default: a process warning, unless `onError` has received the cause.
    */
-  readonly onDiscard?: (error: MqError, job: FailedJob) => void;
+  readonly onDiscard?: (error: MqError, job: FailedJob) => unknown;
   /**
    * Called with DT_MQ_CODEC for each job in a stored batch that cannot be read. If it returns, the job counts as complete.
    * Default: none, so the error goes to `onError` and the job is retried.

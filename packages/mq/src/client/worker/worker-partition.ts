@@ -1,3 +1,4 @@
+import { RaftClient } from "@dt/raft";
 import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
 import { decodeJobList } from "../../command/queue.ts";
 import {
@@ -103,12 +104,14 @@ export class WorkerPartition implements MessageSource {
 
   /** Resolves with null if the server is of version 0.5.0 or earlier. */
   async #takeWithId(wanted: TakeRequest, options: ChannelCallOptions): Promise<GivenBytes | null> {
+    // A RaftClient encodes once per attempt, and has ended the previous one. Another channel may not, so its attempts share an id.
+    const numbersAttempts = this.#channel.call === RaftClient.prototype.call;
     try {
       const given = await this.#channel.call(
         MqCommand.take,
         this.groupId,
-        this.#encodeWithId,
-        wanted,
+        numbersAttempts ? this.#encodeWithId : encodeTake,
+        numbersAttempts ? wanted : { ...wanted, id: this.#takeIds.next() },
         decodeLeases,
         options,
       );
