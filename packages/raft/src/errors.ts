@@ -248,7 +248,7 @@ export type RaftFault =
    */
   | { readonly code: "DT_RAFT_COMMAND_FAILED"; readonly reason: string }
   /**
-   * A stream of `createGroupClient` lost its node after the first message.
+   * A stream of `createGroupClient` lost its node, which may have executed the request.
    * Remedy: Pass the request as a function of the last message, so that the stream resumes.
    */
   | { readonly code: "DT_RAFT_STREAM_INTERRUPTED"; readonly method: string }

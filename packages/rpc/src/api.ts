@@ -217,8 +217,8 @@ export interface IncomingRequest {
    * that have this request as their parent propagate it.
    */
   traceparent: string | null;
-  /** The metadata of the call, or an empty object. The peer chooses it, so verify it. */
-  readonly metadata: Metadata;
+  /** The metadata of the call, if it has any. The peer chooses it, so verify it. */
+  readonly metadata?: Metadata | undefined;
   /** The peer's initial receive window if the request opens a stream, otherwise null. */
   readonly stream: StreamOpening | null;
   /** Encodes the note for a successful response. Null if the caller asked for none. */

@@ -271,14 +271,14 @@ export function withMethod(error: RpcError, method: string | null): RpcError {
     : error;
 }
 
-/** Returns a copy of an RpcError with its `method`. The message is that of `withMethod`, because programs may compare it. */
+/** Returns a copy of an RpcError with its `method`. The message stays, because programs may compare it. */
 export function ofMethod(error: unknown, method: string | null): unknown {
   if (!(error instanceof RpcError) || method === null) {
     return error;
   }
-  const { fault, cause, stack } = error;
-  const copy = withMethod(withoutStack(fault, cause === undefined ? {} : { cause }), method);
-  return Object.assign(copy, { method, stack });
+  const { fault, cause, message, stack } = error;
+  const copy = withoutStack(fault, cause === undefined ? {} : { cause });
+  return Object.assign(copy, { method, message, stack });
 }
 
 /** Rejects a typed call with its method and the caller's stack. */

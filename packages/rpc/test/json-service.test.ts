@@ -62,10 +62,10 @@ async function start(interceptors: Interceptor[] = [], metadata?: Metadata) {
     },
     async *tag(texts, context) {
       for await (const text of texts) {
-        yield text && `${context.metadata["tenant"]}/${text}`;
+        yield text && `${context.metadata?.["tenant"]}/${text}`;
       }
     },
-    metadata: (_, context) => context.metadata,
+    metadata: (_, context) => context.metadata ?? {},
     nested: (_, context) =>
       Promise.all(
         [{ parent: context }, context].map((options) => sample.metadata(undefined, options)),
@@ -94,6 +94,15 @@ test("all four kinds of method carry JSON, and handlers get the schema's output"
   expect(await sample.sum(["1", "2"])).toBe(3);
   expect(await all(sample.text("2"))).toEqual(["xx"]);
   expect(await all(sample.tag([null, "a"]))).toEqual([null, "ä/a"]);
+});
+
+test("a call that waits sends the input that it was given", async () => {
+  const { sample, client } = await start();
+  await client.closeConnections({ drainMs: 0 });
+  const input = [1];
+  const echoed = sample.echo(input, { waitForConnection: true });
+  input.push(2);
+  expect(await echoed).toEqual([1]);
 });
 
 test("invalid inputs are rejected with their cause", async () => {
@@ -200,7 +209,7 @@ test.for([false, true])(
     const tokens: unknown[] = [];
     const { sample, client } = await start([
       recorder,
-      { onRequest: ({ request }) => void tokens.push(request.metadata["token"]) },
+      { onRequest: ({ request }) => void tokens.push(request.metadata?.["token"]) },
     ]);
     await sample.echo(1, { metadata: { token: "hunter2" } });
     await recorder.close();

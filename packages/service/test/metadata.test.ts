@@ -58,11 +58,9 @@ test("a write that runs on every replica cannot read it, but an interceptor can"
   const seen = new Set<unknown>();
   await using server = await serve(service, {
     ...(await oneNode()),
-    interceptors: [{ onRequest: ({ request }) => void seen.add(request.metadata["tenant"]) }],
+    interceptors: [{ onRequest: ({ request }) => void seen.add(request.metadata?.["tenant"]) }],
   });
   await using client = await connect(service, server.endpoint, { timeoutMs: TIMEOUT_MS });
-  await expect(client.write(undefined, of("a"))).rejects.toMatchObject({
-    code: "DT_SERVICE_UNSUPPORTED",
-  });
+  expect(await client.write(undefined, of("a"))).toBe("none");
   expect(seen).toContain("a");
 });

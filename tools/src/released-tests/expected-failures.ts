@@ -3,6 +3,16 @@ import type { ExpectedFailure } from "./compare.ts";
 const REWORDED = "it matches the wording of a text that 2cc2ba62 changed";
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
+  ...Object.entries({
+    protocol: ["the handshake vectors match a server", "the request vectors match a client"],
+    "protocol-auth": ["match a server", "match a client"],
+  }).map(([name, tests]) => ({
+    releases: ["cddabb38", "715ebb5a"],
+    file: `packages/rpc/test/${name}.test.ts`,
+    tests,
+    kind: "internals" as const,
+    reason: "it allows no further capability in the handshake",
+  })),
   {
     releases: ["715ebb5a"],
     file: "apps/cli/test/health.test.ts",

@@ -26,7 +26,7 @@ import {
 } from "./settings-loader.ts";
 import type { SettingsOptions } from "./settings-options.ts";
 
-const SETTINGS_NAMES: OptionNames<SettingsOptions<never>> = {
+export const SETTINGS_NAMES: OptionNames<SettingsOptions<never>> = {
   schema: true,
   namespace: true,
   releases: true,

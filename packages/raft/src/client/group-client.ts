@@ -9,7 +9,6 @@ import {
   type ResponseOf,
   type Responses,
   type ServiceDefinition,
-  Status,
 } from "@dt/rpc";
 import {
   decodeTyped,
@@ -18,6 +17,8 @@ import {
   type InputOf,
   mergeMetadata,
   methodCommands,
+  captured,
+  metadataIn,
 } from "@dt/rpc/internal";
 import { checker, RaftError } from "../errors.ts";
 import type { CallOptions } from "./call/call-options.ts";
@@ -61,7 +62,7 @@ const RULES = {
 /**
  * Creates a typed client whose calls go to a group's leader, as with `RaftClient.call`. A call with `idempotent` or `anyMember` does not
  * use the default session. A stream resumes on the next leader if its request is a function of the last message. Otherwise an
- * interruption after the first message throws DT_RAFT_STREAM_INTERRUPTED. Throws DT_RAFT_OPTIONS or DT_RPC_SERVICE.
+ * interruption throws DT_RAFT_STREAM_INTERRUPTED. Throws DT_RAFT_OPTIONS or DT_RPC_SERVICE.
  */
 export function createGroupClient<D extends ServiceDefinition>(
   definition: D,
@@ -71,10 +72,11 @@ export function createGroupClient<D extends ServiceDefinition>(
   checker.check({ definition, client, options }, RULES);
   const { groupId, commands, timeoutMs, session, metadata, ...unknown } = options;
   checker.reject(Object.keys(unknown).map((name) => `${name}: unknown option`));
-  const withDefaults = (given: Pick<CallOptions, "metadata"> = {}): object => ({
+  const withDefaults = (given: Pick<CallOptions, "metadata" | "signal"> = {}): object => ({
     timeoutMs,
-    ...definedFields(given),
-    metadata: (metadata ?? given.metadata) && mergeMetadata(metadata, given.metadata),
+    // Of a handler's context, only the signal is an option.
+    ...("connection" in given ? { signal: given.signal } : definedFields(given)),
+    metadata: (metadata ?? metadataIn(given)) && mergeMetadata(metadata, metadataIn(given)),
   });
   const methods: Record<string, unknown> = {};
   for (const [key, command] of methodCommands(definition, commands)) {
@@ -87,30 +89,29 @@ export function createGroupClient<D extends ServiceDefinition>(
     const optionsOf = (given?: CallOptions): CallOptions => ({
       session: session === true && given?.idempotent !== true && given?.anyMember !== true,
       describe: () => name,
-      // A token can expire between two attempts.
-      isEarlyRejection: ({ status }) =>
-        status === Status.unauthenticated || status === Status.denied,
+      // Only a rejection by `apply` is also the result of an earlier attempt. It has an empty detail.
+      isEarlyRejection: ({ detail }) => given?.idempotent !== true && detail?.length !== 0,
       ...withDefaults(given),
     });
     const defaults = optionsOf();
     const call = (request: unknown, given?: CallOptions): Promise<unknown> =>
-      client.call(command, groupId, encode, request, decode, given ? optionsOf(given) : defaults);
+      client.call(
+        command,
+        groupId,
+        encode,
+        captured(codec, request),
+        decode,
+        given ? optionsOf(given) : defaults,
+      );
     const stream = (request: unknown, given?: StreamOptions): Responses<unknown> => {
-      let hasMessage = false;
-      const noting: Decode<unknown> = (body, start, end) => {
-        hasMessage = true;
-        return decode(body, start, end);
-      };
-      const next = (last: unknown): unknown => {
-        if (typeof request === "function") {
-          return (request as (last: unknown) => unknown)(last);
-        }
-        if (hasMessage) {
-          throw new RaftError({ code: "DT_RAFT_STREAM_INTERRUPTED", method: name });
-        }
-        return request;
-      };
-      return client.stream({ command, encode, decode: noting }, groupId, next, withDefaults(given));
+      const called = { command, encode, decode };
+      if (typeof request === "function") {
+        return client.stream(called, groupId, request as () => unknown, withDefaults(given));
+      }
+      const once = captured(codec, request);
+      const interrupted = (cause: unknown): Error =>
+        new RaftError({ code: "DT_RAFT_STREAM_INTERRUPTED", method: name }, { cause });
+      return client.stream(called, groupId, () => once, { ...withDefaults(given), interrupted });
     };
     if (!method.requestStream) {
       methods[key] = method.responseStream ? stream : call;

@@ -49,6 +49,7 @@ const REMEDIES = { auth: "pass it in rpc", tls: "pass it in rpc" };
 const STREAM_NAMES: OptionNames<StreamOptions> = {
   timeoutMs: true,
   reopenMs: true,
+  interrupted: true,
   signal: true,
   anyMember: true,
   metadata: true,

@@ -268,6 +268,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    *
    * A handler of this group can leave the errors of `write` and `readBarrier` uncaught. Its client is then redirected to the leader, or
    * learns that the outcome is unknown if the handler has written before. The handler of a session call may write only once.
+   * Both rely on the handler's async context, so wrap a write that you pass to a callback queue with `AsyncLocalStorage.bind`.
    */
   write(payload: Uint8Array, bizType: number = 0): Promise<R> {
     return write(this, payload, bizType);

@@ -62,18 +62,22 @@ async function start() {
           addService(commands, Stock, {
             async add(amount) {
               await once("beforeWrite");
-              const total = await stock.write(amount);
-              await once("afterWrite");
-              await group.readBarrier();
+              if (amount === 100 && stock.state.get("a")! > 0) {
+                throw new ServiceError(Status.invalid, "EXISTS", "added before");
+              }
+              const total = await stock.write(amount).finally(async () => {
+                await once("afterWrite");
+                await group.readBarrier();
+              });
               return total;
             },
             addTwice: async (amount) => (await stock.write(amount), stock.write(amount)),
             get: (_, { metadata }) =>
-              stock.read((state) => [state.get("a")!, `${metadata["tenant"]}`]),
+              stock.read((state) => [state.get("a")!, `${metadata?.["tenant"]}`]),
             async *count(from, { metadata }) {
               for (let next = from; ; next++) {
                 await group.readBarrier();
-                yield `${next} ${metadata["tenant"]}`;
+                yield `${next} ${metadata?.["tenant"]}`;
               }
             },
           }),
@@ -141,6 +145,12 @@ test.for([
   },
 );
 
+test("a handler's own rejection of a retry does not hide the first attempt", async () => {
+  const { stock, steps, transfer } = await start();
+  steps.afterWrite = () => transfer().then(() => stock.get());
+  await expect(stock.add(100)).rejects.toMatchObject({ mayHaveExecuted: true });
+});
+
 test("a follower redirects, and reads only with anyMember", async () => {
   const { client, members, machines } = await start();
   const follower = createClient(Stock, await client.connectTo(members[2]!), { groupId: 1 });
@@ -157,7 +167,6 @@ test("a session call cannot write twice, and a rejected second write reports the
   await expect(stock.addTwice(1)).rejects.toMatchObject({ mayHaveExecuted: true });
   expect(await stock.addTwice(1, { session: false })).toBe(3);
   await expect(stock.addTwice(-2, { session: false })).rejects.toMatchObject({
-    remoteCode: "EMPTY",
     mayHaveExecuted: true,
   });
 });
@@ -166,6 +175,7 @@ test("an apply that throws fails only its command, equally on all replicas", asy
   const { stock, machines } = await start();
   await expect(stock.add(-1)).rejects.toMatchObject({
     remoteCode: "EMPTY",
+    detail: Buffer.alloc(0),
     mayHaveExecuted: false,
   });
   await expect(machines[0]!.write(BUG)).rejects.toMatchObject({

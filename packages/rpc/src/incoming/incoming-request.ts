@@ -16,7 +16,7 @@ import type { RequestExtension, StreamOpening } from "../wire/extension.ts";
 import type { Replies } from "./replies.ts";
 import type { ByteWriter } from "@dt/codec";
 import type * as api from "../api.ts";
-import { decodeMetadata, type Metadata, NO_METADATA } from "../wire/metadata.ts";
+import { decodeMetadata, type Metadata } from "../wire/metadata.ts";
 
 /** Other packages add a function that gives their errors a response of their own, and null for any other error. */
 export const ERROR_RESPONSES: Set<
@@ -49,7 +49,7 @@ export class IncomingRequest implements api.IncomingRequest {
   readonly #group: Group | null;
   #hasResponded = false;
   /** JSON until it is first read, and null if that is malformed. */
-  #metadata: Metadata | string | null;
+  #metadata: Metadata | string | null | undefined;
 
   constructor(
     connection: Connection,
@@ -74,12 +74,12 @@ export class IncomingRequest implements api.IncomingRequest {
     this.stream = extension === null ? null : extension.stream;
     this.note =
       extension !== null && extension.asksNote && group !== null ? group.table.note : null;
-    this.#metadata = extension?.metadata ?? NO_METADATA;
+    this.#metadata = extension?.metadata ?? undefined;
     this.#replies = replies;
     this.#group = group;
   }
 
-  get metadata(): Metadata {
+  get metadata(): Metadata | undefined {
     if (typeof this.#metadata === "string") {
       this.#metadata = decodeMetadata(this.#metadata);
     }
@@ -91,7 +91,7 @@ export class IncomingRequest implements api.IncomingRequest {
   }
 
   /** A released program may attach a property of this name. */
-  set metadata(value: Metadata) {
+  set metadata(value: Metadata | undefined) {
     Object.defineProperty(this, "metadata", { value, writable: true });
   }
 

@@ -8,7 +8,6 @@ import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame
 import { checker } from "../util/option-check.ts";
 import type { Connection, RequestContext } from "../api.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";
-import { NO_METADATA } from "../wire/metadata.ts";
 
 /** The destination of a recording. */
 export interface RecordingSink {
@@ -114,7 +113,7 @@ export class TrafficRecorder implements RequestInterceptor {
     const { deadlineMs } = request;
     const leftMs = deadlineMs === 0 ? 0 : Math.max(0.001, deadlineMs - startedMs);
     const json =
-      this.#recordsMetadata && request.metadata !== NO_METADATA
+      this.#recordsMetadata && request.metadata !== undefined
         ? JSON.stringify(request.metadata)
         : "";
     this.#record(context, kind, remainingMicros(leftMs), startedMs, json, body, start, end);

@@ -20,16 +20,22 @@ export function connectionOf(channel: Channel): Connection {
   return connection;
 }
 
-/** Copies the metadata, because the call may be sent later. A context that is passed as the options does not pass on its own. */
+/** A context or a request that is passed as the options of a call does not pass on its own metadata. */
+export function metadataIn(
+  options: { readonly metadata?: Metadata | undefined } | undefined,
+): Metadata | undefined {
+  return options?.metadata === undefined || "connection" in options
+    ? undefined
+    : (options.metadata ?? undefined);
+}
+
+/** Copies the metadata, because the call may be sent later. */
 export function withMetadata(options: MethodCallOptions, defaults?: Metadata): MethodCallOptions {
   if (defaults === undefined && options.metadata === undefined) {
     return options;
   }
   const { timeoutMs, signal, parent, waitForConnection } = options;
-  const metadata = mergeMetadata(
-    defaults,
-    options instanceof ServiceContext ? undefined : options.metadata,
-  );
+  const metadata = mergeMetadata(defaults, metadataIn(options));
   return { timeoutMs, signal, parent, waitForConnection, metadata } as MethodCallOptions;
 }
 

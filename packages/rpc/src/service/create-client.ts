@@ -17,6 +17,7 @@ import type {
 } from "./service-definition.ts";
 import { mergeMetadata, type Metadata } from "../wire/metadata.ts";
 import { failAtCaller } from "../errors.ts";
+import { captured } from "./json-service.ts";
 
 /** Options of `createClient`. */
 export interface CreateClientOptions<D extends ServiceDefinition> {
@@ -98,7 +99,8 @@ function callerOf(channel: Channel, method: CalledMethod): Caller {
   if (method.responseStream) {
     return (input, options = NO_OPTIONS) => {
       try {
-        return openResponses(channel, method, input, options);
+        const request = method.requestStream ? input : captured(method.requestType, input);
+        return openResponses(channel, method, request, options);
       } catch (error) {
         return failedResponses(error, method);
       }
@@ -126,7 +128,12 @@ function callerOf(channel: Channel, method: CalledMethod): Caller {
     } catch (error) {
       return Promise.reject(error);
     }
-    return callUnary(method, channel, input, withMetadata(options, method.metadata));
+    return callUnary(
+      method,
+      channel,
+      captured(method.requestType, input),
+      withMetadata(options, method.metadata),
+    );
   };
 }
 

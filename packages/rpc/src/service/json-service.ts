@@ -48,12 +48,32 @@ interface MethodBuilder<Sends extends boolean, Receives extends boolean> {
   ): JsonMethod<Input, Validated, void, Sends, Receives>;
 }
 
+class Captured {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
 class JsonCodec extends TextCodec {
   readonly jsonSchema: StandardSchema | null;
 
   constructor(subject: string, schema: StandardSchema | null) {
-    super(read, (message) => encodeJson(message, subject, TypeError));
+    super(read, (message) =>
+      message instanceof Captured ? message.text : encodeJson(message, subject, TypeError),
+    );
     this.jsonSchema = schema;
+  }
+}
+
+/** Encodes a JSON request now, because the caller may change it before it is sent. */
+export function captured(codec: unknown, message: unknown): unknown {
+  try {
+    return codec instanceof JsonCodec ? new Captured(codec.toText(message)) : message;
+  } catch {
+    // The call fails with this error when it is sent.
+    return message;
   }
 }
 

@@ -40,12 +40,12 @@ export class ServiceContext implements CallParent, CancelTarget, DeadlineEntry {
   }
 
   /** See `IncomingRequest.metadata`. */
-  get metadata(): Metadata {
+  get metadata(): Metadata | undefined {
     return this.request.metadata;
   }
 
   /** A released program may attach a property of this name. */
-  set metadata(value: Metadata) {
+  set metadata(value: Metadata | undefined) {
     Object.defineProperty(this, "metadata", { value, writable: true });
   }
 

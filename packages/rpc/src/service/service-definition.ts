@@ -1,5 +1,3 @@
-import type { StandardSchema } from "@dt/codec/internal";
-
 /** A MessageCodec of @dt/codec for any message type. */
 interface AnyMessageCodec {
   encode(message: never): { finish(): Uint8Array };
@@ -29,11 +27,8 @@ type MessageOf<Codec> = Codec extends { decode(...input: never): infer T } ? T :
 /** The request message type of a method. */
 export type RequestOf<M extends MethodDefinition> = MessageOf<M["requestType"]>;
 /** What a caller sends. It differs from the request if a schema has defaults or transforms. */
-export type InputOf<M extends MethodDefinition> = M["requestType"] extends {
-  readonly jsonSchema: StandardSchema | null;
-  encode(message: infer Input): unknown;
-}
-  ? Input
+export type InputOf<M extends MethodDefinition> = M extends { returns: unknown }
+  ? Parameters<M["requestType"]["encode"]>[0]
   : RequestOf<M>;
 /** The response message type of a method. */
 export type ResponseOf<M extends MethodDefinition> = MessageOf<M["responseType"]>;

@@ -1,5 +1,5 @@
 import { ignore, messageOf } from "@dt/codec/internal";
-import { withoutStack, type RpcError } from "../errors.ts";
+import { withMethod, withoutStack, type RpcError } from "../errors.ts";
 import { CallSignals, connectionOf, POOLED, type CallHealth, type Channel } from "./channel.ts";
 import { deadlineOf, mayMove, timeUntil, triesOf } from "./failover.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
@@ -177,7 +177,8 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     this.#resolve(response);
   }
 
-  onFail(error: RpcError): void {
+  onFail(given: RpcError): void {
+    const error = withMethod(given, this.#method.name);
     // A stream can reach its deadline on a healthy server.
     if (error.code !== "DT_RPC_TIMEOUT") {
       this.#health?.onFail(error);

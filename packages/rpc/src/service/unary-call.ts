@@ -9,7 +9,7 @@ import {
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
-import { failAtCaller, ofMethod, type RpcError } from "../errors.ts";
+import { failAtCaller, ofMethod, type RpcError, withMethod } from "../errors.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 import type { Metadata } from "../wire/metadata.ts";
 import { sending } from "../outgoing/call-parent.ts";
@@ -85,11 +85,16 @@ export function callUnary(
           mayMove(error, deadlineMs)
         ) {
           const fail = (failure: unknown): Promise<never> => failAtCaller(failure, method.name);
-          resolve(waitForSuccessor(channel, error, deadlineMs, options).then(retry, fail));
+          resolve(
+            waitForSuccessor(channel, withMethod(error, method.name), deadlineMs, options).then(
+              retry,
+              fail,
+            ),
+          );
         } else if (method.name === null) {
           reject(error);
         } else {
-          resolve(failAtCaller(error, method.name));
+          resolve(failAtCaller(withMethod(error, method.name), method.name));
         }
       },
     };

@@ -6,8 +6,6 @@ export type Metadata = Readonly<Record<string, string | undefined>>;
 
 const MAX_BYTES = 8 << 10;
 
-export const NO_METADATA: Metadata = Object.freeze(Object.create(null) as Metadata);
-
 /** Excludes a `Map` and `Headers`, whose entries JSON would drop. */
 function isMetadata(value: unknown): value is Metadata {
   return (

@@ -11,8 +11,8 @@ export interface ReadContext {
   /** The caller's login as `kind:name`, such as `scram:alice` or `mtls:shop`. Without a login it is `anonymous:`. A gateway supplies its own value, and a timer has `timer:`. */
   readonly caller: string;
   /**
-   * The `metadata` of the call, if it has any. It comes from the client, so verify it. It is not replicated: with `state`, a write
-   * that reads it fails with DT_SERVICE_UNSUPPORTED.
+   * The `metadata` of the call, if it has any. It comes from the client, so verify it. It is not replicated, so a write
+   * with `state` never has it.
    */
   readonly metadata?: Metadata | undefined;
 }

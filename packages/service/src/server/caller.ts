@@ -1,9 +1,8 @@
 // Hot path: per call. Bench: apps/bench service.
 import { IDENTITIES, identitySet } from "@dt/cluster/internal";
-import { type IncomingRequest, type Metadata, ServiceError, Status } from "@dt/rpc";
+import { type IncomingRequest, ServiceError, Status } from "@dt/rpc";
 import { CALLER_MARK, MAX_CALLER_LENGTH } from "../definition/description.ts";
 import { checker, INPUT, Rejection } from "../errors.ts";
-import { NO_METADATA } from "@dt/rpc/internal";
 
 const MARK = CALLER_MARK.codePointAt(0);
 
@@ -22,10 +21,6 @@ export interface GatewayOptions {
 export function callerOf({ connection }: Pick<IncomingRequest, "connection">): string {
   const { kind, name } = connection.peer.identity;
   return `${kind}:${name}`;
-}
-
-export function metadataOf({ metadata }: IncomingRequest): Metadata | undefined {
-  return metadata === NO_METADATA ? undefined : metadata;
 }
 
 /** Reads the caller that a gateway has put before an input. */

@@ -11,7 +11,6 @@ import {
 } from "@dt/rpc";
 import type { LiveReads, Subscriber } from "../shard/live-reads.ts";
 import type { Route } from "../shard/shard.ts";
-import { metadataOf } from "./caller.ts";
 
 const NO_MESSAGES = { messages: 0, bytes: 0 };
 
@@ -29,7 +28,7 @@ export class LiveStream implements Subscriber, StreamConsumer {
   constructor(request: IncomingRequest, caller: string) {
     this.#request = request;
     this.caller = caller;
-    this.metadata = metadataOf(request);
+    this.metadata = request.metadata;
   }
 
   start(live: LiveReads, route: Route, input: Buffer): void {

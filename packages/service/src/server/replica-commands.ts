@@ -15,7 +15,7 @@ import { failureOf } from "../replica/entries.ts";
 import type { LiveReads } from "../shard/live-reads.ts";
 import type { Call } from "../shard/shard-context.ts";
 import { type Shard, WRITE } from "../shard/shard.ts";
-import { type Gateways, metadataOf } from "./caller.ts";
+import type { Gateways } from "./caller.ts";
 import { LiveStream } from "./live-stream.ts";
 
 /**
@@ -69,7 +69,7 @@ class RequestCall implements Call {
 
   constructor(request: IncomingRequest, caller: string) {
     this.caller = caller;
-    this.metadata = metadataOf(request);
+    this.metadata = request.metadata;
     this.#request = request;
   }
 

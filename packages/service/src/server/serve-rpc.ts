@@ -12,7 +12,7 @@ import type { CallContext, Method, RpcService } from "../definition/service.ts";
 import { encodeValue, readInput } from "../definition/values.ts";
 import { asRejection, isUnexpected, optionsError } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
-import { type GatewayOptions, Gateways, metadataOf } from "./caller.ts";
+import { type GatewayOptions, Gateways } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
 
 const DRAIN_MS = 5000;
@@ -74,7 +74,7 @@ export async function serveRpc(
     return (body: Buffer, rpc: ServiceContext) => {
       const inputStart = gateways.inputStart(body, 0, body.length);
       const caller = gateways.callerOf(rpc.request, body, 0, inputStart);
-      const metadata = metadataOf(rpc.request);
+      const metadata = rpc.request.metadata;
       const context = metadata ? { caller, rpc, metadata } : { caller, rpc };
       const input = readInput(schema, body, inputStart, body.length);
       return isPromise(input)

@@ -19,7 +19,7 @@ import type { Endpoint, Link } from "../discovery/link.ts";
 import type { Links } from "../discovery/links.ts";
 import type { LocalReplicas } from "../discovery/local-replicas.ts";
 import { isLate, isResponseDropped, isUnseen, isWorthAnotherNode } from "./retry-rules.ts";
-import { sending, ASKS_NOTE } from "@dt/rpc/internal";
+import { sending, ASKS_NOTE, metadataIn } from "@dt/rpc/internal";
 
 /** Maximum number of consecutive NOT_LEADER redirects that a call follows before it waits for a leader search. */
 const MAX_HOPS = 3;
@@ -309,7 +309,7 @@ export class CallRouter implements CallOwner {
       call.responder = { clusterId, nodeId, note: null };
       parent = ASKS_NOTE;
     }
-    parent = sending(call.options?.metadata, parent);
+    parent = sending(metadataIn(call.options), parent);
     if (abort === null || connection === null) {
       client.start(command, route.groupId, attemptMs, encode, argument, call, parent);
       return;

@@ -1,6 +1,13 @@
 // Hot path: per message of a stream. No closures, and no promise except the reader's.
 import { RpcError, Status, type Responses } from "@dt/rpc";
-import { withMethod, Backoff, forgetAbort, listenForAbort, MessageQueue } from "@dt/rpc/internal";
+import {
+  withMethod,
+  Backoff,
+  forgetAbort,
+  listenForAbort,
+  MessageQueue,
+  metadataIn,
+} from "@dt/rpc/internal";
 import { RaftError, type RaftFault } from "../../errors.ts";
 import { HANGING, type NodeSeeker, type GroupRoute } from "../call/client-call.ts";
 import { asGroupRejection } from "../call/group-rejection.ts";
@@ -143,6 +150,10 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
       this.#reopen();
       return;
     }
+    if (this.#wasTaken && this.#options.interrupted !== undefined) {
+      this.#fail(this.#options.interrupted(this.#lastError));
+      return;
+    }
     let request: unknown;
     try {
       request = this.#request(this.#last);
@@ -164,7 +175,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
         this.route.groupId,
         request,
         Math.min(leftMs, PING_TIMEOUT_MS),
-        this.#options.metadata,
+        metadataIn(this.#options),
       );
     } catch (error) {
       // For example, the requests are not iterable.
@@ -238,7 +249,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
   /** Moves a stream that any member may serve to the local replica, or away from one that is no longer healthy. */
   relocate(): void {
     const attempt = this.#attempt;
-    if (this.#options.anyMember !== true || attempt === null) {
+    if (this.#options.anyMember !== true || this.#options.interrupted || attempt === null) {
       return;
     }
     const local = this.#host.localReplica(this.route.groupId);

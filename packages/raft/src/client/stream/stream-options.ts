@@ -22,6 +22,8 @@ export interface StreamOptions {
   readonly anyMember?: boolean | undefined;
   /** Strings for the handler and the server's interceptors; see `MethodCallOptions.metadata` of `dt/rpc`. Default: none. */
   readonly metadata?: Metadata | undefined;
+  /** A stream that a node may have executed ends with this error, and is not reopened. @internal */
+  readonly interrupted?: ((cause: unknown) => Error) | undefined;
   /** See `CallOptions.minSilenceMs`. @internal */
   readonly minSilenceMs?: number | undefined;
   /** Converts the coded rejection that ends the stream to the error that iteration throws. Default: the `RpcError`. */

@@ -7,12 +7,7 @@ import { discountWrite } from "../../node/promises/handler-writes.ts";
 
 const THROWN = "!";
 
-type Rejection = [
-  status: ServiceError["status"],
-  code: string,
-  message: string,
-  detail: string | null,
-];
+type Rejection = [status: ServiceError["status"], code: string, message: string, detail: string];
 
 /** The result of `apply` as JSON, or what it threw. */
 export interface Outcome {
@@ -21,14 +16,22 @@ export interface Outcome {
   readonly cause?: unknown;
 }
 
-export function outcomeOfThrown(cause: unknown): Outcome {
-  if (!(cause instanceof ServiceError)) {
-    return Object.defineProperty({ text: THROWN }, "cause", { value: cause });
+export function outcomeOfThrown(thrown: unknown): Outcome {
+  let cause = thrown;
+  try {
+    if (thrown instanceof ServiceError) {
+      const { status, code, message, detail } = thrown;
+      const encoded = Buffer.from(detail?.codec.encode(detail.message).finish() ?? []).toString(
+        "base64",
+      );
+      return {
+        text: THROWN + JSON.stringify([status, code, message, encoded] satisfies Rejection),
+      };
+    }
+  } catch (error) {
+    cause = error;
   }
-  const { status, code, message, detail } = cause;
-  const encoded =
-    detail && Buffer.from(detail.codec.encode(detail.message).finish()).toString("base64");
-  return { text: THROWN + JSON.stringify([status, code, message, encoded] satisfies Rejection) };
+  return Object.defineProperty({ text: THROWN }, "cause", { value: cause });
 }
 
 /** What replicas compare. A new version may reword a rejection. */
@@ -50,5 +53,6 @@ export function resultOf({ text, cause }: Outcome): unknown {
   const [status, code, message, detail] = JSON.parse(text.slice(1)) as Rejection;
   // Only `internal` tells the client that its call has changed something.
   const rejection = new ServiceError(discountWrite() ? Status.internal : status, code, message);
-  throw detail === null ? rejection : rejection.with(RAW, Buffer.from(detail, "base64"));
+  // `createGroupClient` recognizes the rejection by its empty detail.
+  throw rejection.with(RAW, Buffer.from(detail, "base64"));
 }
