@@ -3,11 +3,11 @@ import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, test } from "vitest";
 import { type Database, defineService, importDatabase } from "../src/index.ts";
 import type { Prepared } from "../src/replica/effect-log.ts";
-import { EntryKind, failureOf } from "../src/replica/entries.ts";
+import { EntryKind, failureOf, type Upgrade } from "../src/replica/entries.ts";
 import { MigrationPlan } from "../src/shard/migration-plan.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
 import { errorLog, NEEDS_SQLITE } from "./cluster.kit.ts";
-import { type Format, NOW, openReplica, openSqlite } from "./replica.kit.ts";
+import { NOW, openReplica, openSqlite } from "./replica.kit.ts";
 
 type Migration = string | ((db: Database) => void);
 
@@ -16,6 +16,7 @@ const schema = (action = "ON UPDATE CASCADE ON DELETE CASCADE"): string => `
   INSERT INTO p VALUES (1, 'a'), (2, 'b'); INSERT INTO c VALUES (1), (2)`;
 const QUERY = "SELECT c.rowid, parent, name FROM c LEFT JOIN p ON id = parent";
 const KEYS_OFF = "PRAGMA foreign_keys = OFF";
+const SWAP = "UPDATE p SET id = -id; UPDATE p SET id = 3 + id";
 const DEFER = "PRAGMA defer_foreign_keys = ON; UPDATE p SET id = id + 9";
 
 function inSqlite(...scripts: string[]): unknown {
@@ -25,31 +26,32 @@ function inSqlite(...scripts: string[]): unknown {
 }
 
 /** A leader that has applied `first`. */
-async function leaderWith(first: string, ...later: Migration[]) {
+async function leaderWith(first: string, later: Migration[], exactMigrations = false) {
   const old = await openSqlite("effects", [first], undefined, 6);
   old.replica.close();
   const service = defineService({
     name: "test",
     database: "sqlite",
     migrations: [first, ...later],
+    exactMigrations,
     methods: () => ({}),
   });
   const { replica, apply, errors } = await openReplica(service, old.directory, 6);
   const group = { timeMs: () => NOW, logLevel: 6 };
+  const { logger, warnings } = errorLog();
   const plan = new MigrationPlan({
     replica,
     group,
-    logger: errorLog().logger,
+    logger,
     drawSeed: () => "a",
   } as never);
-  const rehearse = () => (
-    plan.startAttempt(),
-    failureOf(plan.rehearse(replica.progress.pending()) as Buffer)
-  );
+  const rehearse = () => failureOf(plan.rehearse(replica.progress.pending()) as Buffer);
   /** Returns the failure, or the rows of the query. */
   const migrate = (query = QUERY): unknown => {
     const failure = rehearse();
-    for (const upgrade of failure === null ? plan.split(replica.progress.pending()) : []) {
+    while (failure === null && replica.progress.pending().length > 0) {
+      const [upgrade] = plan.split(replica.progress.pending()) as [Upgrade];
+      const { revision } = plan;
       let prepared!: Prepared;
       replica.effects?.prepare(
         NOW,
@@ -57,46 +59,144 @@ async function leaderWith(first: string, ...later: Migration[]) {
         (run) => (prepared = run({ name: "", upgrade }, "b")),
         6,
       );
-      expect([apply(EntryKind.migration, prepared.payload), errors]).toEqual([undefined, []]);
+      if (revision === plan.revision) {
+        expect([apply(EntryKind.migration, prepared.payload), errors]).toEqual([undefined, []]);
+      }
     }
     return failure?.join() ?? replica.backend.read((db) => (db as Database).all(query));
   };
-  return { rehearse, migrate, replica, apply };
+  return { rehearse, migrate, replica, apply, warnings };
 }
 
 describe("a migration", NEEDS_SQLITE, () => {
   test.each([
     ["UPDATE p SET id = -id; UPDATE p SET id = 3 + id; DROP TABLE junk", undefined],
     ["UPDATE p SET rowid = -id; UPDATE p SET oid = 3 + id -- no DROP TABLE", undefined],
+    ["/* DROP TABLE */ DELETE FROM p WHERE id = 2; INSERT INTO p (name) VALUES ('new')", undefined],
     ["DELETE FROM p WHERE id = 1; DROP TABLE junk", undefined],
     [`DELETE FROM p WHERE id = 1 /* ${KEYS_OFF} */`, "ON DELETE SET NULL"],
     [`BEGIN; ${DEFER}; UPDATE c SET parent = parent + 9; COMMIT`, "ON UPDATE RESTRICT"],
-  ])("gives SQLite's result for %s", async (sql, action) => {
+  ])("with exactMigrations gives SQLite's result for %s", async (sql, action) => {
     for (const form of [sql, (db: Database) => sql.split(";").forEach((each) => db.run(each))]) {
-      const { migrate } = await leaderWith(schema(action), form);
+      const { migrate } = await leaderWith(schema(action), [form], true);
       expect(migrate()).toEqual(inSqlite(schema(action), sql));
     }
   });
 
   test.each([
+    "REPLACE INTO p VALUES (1, 'new'), (3, ''); UPDATE p SET id = 30 WHERE id = 3; DROP TABLE junk",
+    `CREATE TABLE n (parent REFERENCES p ON UPDATE CASCADE); INSERT INTO n SELECT 3 - parent FROM c; DROP TABLE c; ALTER TABLE n RENAME TO c; ${SWAP}`,
     "REPLACE INTO p VALUES (1, 'new'); DROP TABLE junk",
     "INSERT INTO c VALUES (3); INSERT INTO p VALUES (4, ''); UPDATE p SET id = 3 WHERE id = 4; DROP TABLE junk",
     "UPDATE p SET id = id + 9; UPDATE c SET parent = parent + 9; DROP TABLE junk",
     "CREATE TABLE n (id PRIMARY KEY, name); INSERT INTO n SELECT * FROM p; DELETE FROM p; DROP TABLE p; ALTER TABLE n RENAME TO p",
   ])("keeps the child rows that 0.5.0 keeps for %s", async (sql) => {
-    expect((await leaderWith(schema(), sql)).migrate()).toEqual(inSqlite(schema(), KEYS_OFF, sql));
+    expect((await leaderWith(schema(), [sql])).migrate()).toEqual(
+      inSqlite(schema(), KEYS_OFF, sql),
+    );
   });
 
-  test.each<Format>(["effects", "checked inputs"])(
-    "with %s fails if a deferred violation remains",
-    async (format) => {
-      const { upgraded } = await openSqlite(
-        format,
-        [schema(""), `${DEFER}; PRAGMA defer_foreign_keys = OFF`],
-        undefined,
-        6,
-      );
-      expect(upgraded).toContain("FOREIGN KEY constraint failed");
+  test("warns if only its text turns off the actions, on which it may rely", async () => {
+    const { migrate, warnings } = await leaderWith(
+      `${schema()}; UPDATE c SET parent = 3 - parent`,
+      [`${SWAP}; DROP TABLE junk`],
+    );
+    expect(migrate()).toEqual(inSqlite(schema(), SWAP));
+    expect(warnings.join()).toMatch(/migration 2 runs without.*exactMigrations/u);
+  });
+
+  test("with exactMigrations keeps the child rows of a rebuilt table", async () => {
+    const sql =
+      "CREATE TABLE n (id PRIMARY KEY, name); INSERT INTO n SELECT * FROM p; DROP TABLE p; ALTER TABLE n RENAME TO p";
+    expect((await leaderWith(schema(), [sql], true)).migrate()).toEqual(inSqlite(schema()));
+  });
+
+  test("gets no cascade from the violation of another one", async () => {
+    const { migrate } = await leaderWith(schema(), [
+      "REPLACE INTO p VALUES (1, ''); DROP TABLE junk",
+      "DELETE FROM p WHERE id = 2 -- DROP TABLE",
+    ]);
+    expect(migrate()).toContain("a row of c has no parent in p");
+  });
+
+  test.each([
+    [true, "a row of c has no parent in p"],
+    [false, "defer_foreign_keys needs exactMigrations"],
+  ])("explains a deferred violation if exactMigrations is %s", async (isExact, message) => {
+    const { migrate } = await leaderWith(
+      schema(""),
+      [`${DEFER}; PRAGMA defer_foreign_keys = OFF`],
+      isExact,
+    );
+    expect(migrate()).toContain(message);
+  });
+
+  test.each([true, false])(
+    "keeps the last rowid after a deferral if exactMigrations is %s",
+    async (isExact) => {
+      const scripts = [
+        "PRAGMA defer_foreign_keys = ON; INSERT INTO p VALUES (7, '')",
+        "INSERT INTO junk VALUES (last_insert_rowid())",
+      ];
+      expect((await leaderWith(schema(), scripts, isExact)).migrate("SELECT a FROM junk")).toEqual([
+        { a: 7 },
+      ]);
+    },
+  );
+
+  test("can catch a violation despite defer_foreign_keys, and clone a result", async () => {
+    const { migrate } = await leaderWith(schema(), [
+      (db) => {
+        structuredClone(db.run("PRAGMA defer_foreign_keys = ON"));
+        expect(() => db.run("INSERT INTO c VALUES (9)")).toThrow("FOREIGN KEY");
+      },
+    ]);
+    expect(migrate()).toEqual(inSqlite(schema()));
+  });
+
+  test("runs once per trial and position, even if its text and its results vary", async () => {
+    let runs = 0;
+    const add: Migration = (db) =>
+      db.get(`INSERT INTO junk VALUES (? + ${++runs}) RETURNING hex(random())`, 0);
+    const { migrate } = await leaderWith(schema(), [KEYS_OFF, add, add, add]);
+    expect(migrate("SELECT a FROM junk")).toEqual([{ a: 4 }, { a: 5 }, { a: 6 }]);
+  });
+
+  test.each([[[1]], [[]]])("uses the corrected input %j after a failure", async (corrected) => {
+    let rows = [1, 99];
+    const { migrate } = await leaderWith(`${schema()}; DELETE FROM c`, [
+      (db) => {
+        db.run(KEYS_OFF);
+        if (rows.length > 0) {
+          db.run(`INSERT INTO c VALUES ${rows.map(() => "(?)").join()}`, ...rows);
+        }
+      },
+    ]);
+    expect(migrate()).toContain("FOREIGN KEY");
+    rows = corrected;
+    expect(migrate()).toHaveLength(rows.length);
+  });
+
+  test.each([
+    ["", "", 3],
+    ["", "INSERT INTO d VALUES ('a', 0)", 4],
+    ["WHEN NOT new.hidden", "", 3],
+    ["WHEN NOT new.hidden", "INSERT INTO d VALUES ('a', 0)", 1],
+  ])(
+    "rebuilds an imported index unless it is partial: %j, %j",
+    async (condition, insert, count) => {
+      const file = join(scratchDirectory(), "old.db");
+      using source = new (loadSqlite().DatabaseSync)(file);
+      source.exec(`PRAGMA user_version = 3; CREATE TABLE d (t, hidden); INSERT INTO d VALUES ('a', 1), ('a', 1), ('a', 1);
+      CREATE VIRTUAL TABLE s USING fts5 (t, content = d); CREATE VIRTUAL TABLE f USING fts4 (t, content=d);
+      CREATE TRIGGER added AFTER INSERT ON d ${condition} BEGIN
+        INSERT INTO s (rowid, t) VALUES (new.rowid, new.t); INSERT INTO f (docid, t) VALUES (new.rowid, new.t); END; ${insert}`);
+      const { migrate, warnings } = await leaderWith(schema(), [importDatabase(file)]);
+      expect(
+        migrate("SELECT t FROM s ('a') UNION ALL SELECT t FROM f WHERE f MATCH 'a'"),
+      ).toHaveLength(2 * count);
+      expect(warnings.join().includes("keepIndexes")).toBe(count > 1);
+      expect(warnings.join()).toContain("omits user_version = 3");
     },
   );
 
@@ -104,13 +204,14 @@ describe("a migration", NEEDS_SQLITE, () => {
     "stores the rows of an iterator after %i earlier attempts",
     async (attempts) => {
       const rows = [7, 8].values();
-      let runs = 0;
-      const { rehearse, migrate } = await leaderWith(schema(), KEYS_OFF, (db) => {
-        runs++;
-        [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`.lastInsertRowid);
-      });
+      const { rehearse, migrate } = await leaderWith(schema(), [
+        KEYS_OFF,
+        (db) => {
+          [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
+        },
+      ]);
       Array.from({ length: attempts }, rehearse);
-      expect([migrate("SELECT a FROM junk"), runs]).toEqual([[{ a: 7 }, { a: 8 }], 1 + attempts]);
+      expect(migrate("SELECT a FROM junk")).toEqual([{ a: 7 }, { a: 8 }]);
     },
   );
 
@@ -118,23 +219,24 @@ describe("a migration", NEEDS_SQLITE, () => {
     const [file, rows] = [join(scratchDirectory(), "old.db"), ["plum"].values()];
     using source = new (loadSqlite().DatabaseSync)(file);
     source.exec("CREATE VIRTUAL TABLE s USING fts5 (a); INSERT INTO s VALUES ('pear')");
-    const { migrate } = await leaderWith(
-      schema(),
+    const { migrate } = await leaderWith(schema(), [
       (db) => {
         importDatabase(file)(db);
         [...rows].forEach((row) => db.run`INSERT INTO s VALUES (${row})`);
       },
       "DELETE FROM junk",
-    );
+    ]);
     expect(migrate("SELECT a FROM s ('p*')")).toEqual([{ a: "pear" }, { a: "plum" }]);
   });
 
   test("runs again if the data that it has read has changed", async () => {
-    const { rehearse, migrate, replica, apply } = await leaderWith(schema(), (db) => {
-      db.all`SELECT parent FROM c`.forEach(
-        ({ parent }) => db.run`INSERT INTO junk VALUES (${parent})`,
-      );
-    });
+    const { rehearse, migrate, replica, apply } = await leaderWith(schema(), [
+      (db) => {
+        db.all`SELECT parent FROM c`.forEach(
+          ({ parent }) => db.run`INSERT INTO junk VALUES (${parent})`,
+        );
+      },
+    ]);
     rehearse();
     apply(
       EntryKind.effects,
@@ -143,15 +245,24 @@ describe("a migration", NEEDS_SQLITE, () => {
     expect(migrate("SELECT a FROM junk")).toEqual([]);
   });
 
-  test("keeps failing if an interrupted run has consumed its iterator", async () => {
-    const rows = [7].values();
-    const { migrate, replica } = await leaderWith(schema(), (db) => {
-      [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
-      db.run(KEYS_OFF);
-    });
-    expect([migrate(), migrate()].join()).toMatch(/FAILED.*FAILED/u);
-    expect(String(replica.runner.lastErrors.get("migration 2"))).toContain(
-      "omitted INSERT INTO junk",
-    );
-  });
+  test.each([true, false])(
+    "reports an iterator that an interrupted run has consumed if exactMigrations is %s",
+    async (isExact) => {
+      const rows = [7].values();
+      const { rehearse, warnings, replica } = await leaderWith(
+        schema(),
+        [
+          (db) => {
+            [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
+            db.run(KEYS_OFF);
+          },
+        ],
+        isExact,
+      );
+      expect([rehearse() !== null, rehearse() !== null]).toEqual([isExact, isExact]);
+      expect(String(isExact ? replica.runner.lastErrors.get("migration 2") : warnings)).toContain(
+        "omitted INSERT INTO junk",
+      );
+    },
+  );
 });

@@ -1,8 +1,10 @@
+import { freePorts } from "@dt/raft/testing";
+import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
-import { type Database, defineService } from "../src/index.ts";
+import { type Database, defineService, serve } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, errorLog, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
 import { type Format, openSqlite } from "./replica.kit.ts";
 
 const SHOP = `
@@ -164,6 +166,12 @@ describe.each(["checked inputs", "effects"] as const)(
       expect(run.mock.calls.filter((values) => values.length === 3)).toEqual([]);
     });
 
+    test("a write cannot run ANALYZE", async () => {
+      const { write, errors } = await openSqlite(format, [SHOP]);
+      write((db) => db.run("ANALYZE"));
+      expect(String(errors[0]?.["err"])).toContain("or run ANALYZE");
+    });
+
     test("a row can have a 64-bit key", async () => {
       const { write, read } = await openSqlite(format, [SHOP]);
       const rowid = write(
@@ -278,16 +286,20 @@ describe("a release", NEEDS_SQLITE, () => {
     await node?.ready({ ...TIMEOUT, upgraded: true });
   });
 
-  test("is not ready before a switch that needs no other node", async () => {
-    const cluster = await Cluster.start(shop("state"), 1);
-    await (await cluster.connect(shop("state"))).run("SELECT 1");
-    await cluster.deploy(shop("database"));
-    expect(
-      await cluster.nodes
-        .get(1)
-        ?.ready({ timeoutMs: 0, upgraded: true })
-        .then(() => "", String),
-    ).not.toContain("has not enabled");
+  test("ends the wait for readiness with failFast if a migration fails", async () => {
+    const service = defineService({
+      name: "bad",
+      database: "sqlite",
+      migrations: ["DROP TABLE none"],
+      methods: () => ({}),
+    });
+    const members = `127.0.0.1:${(await freePorts(1)).join()}`;
+    await using node = await serve(service, {
+      members,
+      dataDir: scratchDirectory(),
+      logger: errorLog().logger,
+    });
+    await expect(node.ready({ failFast: true })).rejects.toThrow("a migration failed");
   });
 
   test.each([1, 3])("applies nothing on %i nodes if its last migration fails", async (count) => {

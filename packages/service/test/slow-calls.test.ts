@@ -93,14 +93,14 @@ describe("on three processes", NEEDS_SQLITE, () => {
     expect(log()).toMatch(/exceeded maxBlockMs.*"method":"add"/u);
   });
 
-  test("with isolateSlowMethods, other inputs wait until the ended node is back", async () => {
+  test("with isolateSlowMethods, other inputs do not run until the ended node is back", async () => {
     const { client, restart } = await startProcesses("1500", "isolates");
     expect(await client.count(false)).toBe(0);
     await expect(client.count(true)).rejects.toMatchObject({ code: "DT_SERVICE_BLOCKED" });
-    await expect(client.count(false, { timeoutMs: 1000 })).rejects.toThrow("DT_RAFT_");
+    await expect(client.count(false)).rejects.toThrow("isolateSlowMethods disables it");
     expect(await client.add(false)).toBe(1);
     await restart();
-    expect(await client.count(false)).toBe(1);
+    await expect.poll(() => client.count(false), { timeout: TIMEOUT.timeoutMs }).toBe(1);
   });
 
   test("other calls survive a frozen and a crashed leader, and only members report calls", async () => {

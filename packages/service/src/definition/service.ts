@@ -165,7 +165,7 @@ export interface ReplicatedOptions<State, M extends Methods> {
    * them only if all succeed. Add new ones at the end, and never change one that has succeeded.
    *
    * A migration that executes `PRAGMA foreign_keys = OFF` runs without foreign key actions, and its foreign keys are checked at
-   * the end. With `database`, so does a table rebuild. The section "Migrations" of the service reference has the rules.
+   * the end. With `database`, so does a table rebuild. See also `exactMigrations`.
    * `BEGIN` and `COMMIT` are ignored. A function may run several times.
    *
    * With state in memory, a migration changes its argument, as in `(state) => void (state.tags = new Map())`. The leader tries
@@ -173,6 +173,12 @@ export interface ReplicatedOptions<State, M extends Methods> {
    * retries it every 30 seconds.
    */
   readonly migrations?: readonly (string | ((state: State) => void))[] | undefined;
+  /**
+   * Only the statements that a migration executes can turn off its foreign key actions, and `PRAGMA defer_foreign_keys = ON` works.
+   * It needs `database`. Set it in every new service. Default false: `DROP TABLE` or `PRAGMA foreign_keys = OFF` anywhere in the text,
+   * even in a comment, turns off the actions.
+   */
+  readonly exactMigrations?: boolean | undefined;
   /** The number of shards, from 1 to 4,096. Each is a raft group with its own state. It cannot be changed later. Default 1. */
   readonly shards?: number | undefined;
   /** The input field whose value selects the shard. An input that is a string or a number selects it by itself. */
@@ -204,6 +210,7 @@ export interface ReplicatedService<M extends Methods = Methods> {
   readonly database?: "sqlite" | undefined;
   readonly ignoreDivergence?: boolean | undefined;
   readonly migrations: readonly (string | ((state: never) => void))[];
+  readonly exactMigrations?: boolean | undefined;
   readonly shards: number;
   readonly shardBy: string | undefined;
   readonly groupId: number;

@@ -20,6 +20,15 @@ export const SQL_LEVEL = 5;
 /** The feature level of the rules that 0.5.0 lacks, such as exact imports. */
 export const EXACT_LEVEL = 6;
 
+/** Describes the running migration. */
+export interface MigrationContext {
+  /** Its position, from 1. */
+  readonly number: number;
+  /** The service has `exactMigrations`. */
+  readonly isExact: boolean;
+  warn(problem: string): void;
+}
+
 /** What determines the time and the random values of a write in SQL. */
 export interface WriteStart {
   /** A number is the index of an entry in the format of 0.3.0. Such an entry also keeps the SQL rules of that version. */
@@ -47,7 +56,7 @@ export interface Backend {
   /** Turns off foreign key actions for the current batch, which must not have changed anything yet. */
   suspendForeignKeys(): void;
   beginWrite(start: WriteStart, isMigration: boolean): void;
-  migrate(migrations: Iterable<Migration>): void;
+  migrate(migrations: Iterable<Migration>, context: MigrationContext): void;
   /** Throws a fault of the machine that occurred during the write, even if the method has caught it. */
   throwIfFaulty(): void;
   /** `failed` names the method if it threw. Returns `checksum`, extended by what is known of the change. */

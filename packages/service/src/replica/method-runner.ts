@@ -76,12 +76,17 @@ export class MethodRunner {
     checksum: number,
     check?: () => void,
   ): Outcome {
-    const { migrations } = this.#service;
-    let number = 0;
+    const { name, migrations, exactMigrations = false } = this.#service;
+    const context = {
+      number: 0,
+      isExact: exactMigrations,
+      warn: (problem: string): void =>
+        this.#logger.warn({ service: name }, `migration ${context.number} ${problem}`),
+    };
     function* listed(): Generator<Migration> {
       for (const [at, migration] of migrations.entries()) {
         if (capabilities.includes(migrationCapability(migration, at))) {
-          number = at + 1;
+          context.number = at + 1;
           yield migration;
         }
       }
@@ -91,17 +96,17 @@ export class MethodRunner {
     }
     this.#backend.beginWrite(start, true);
     const migrate = (): void => {
-      this.#backend.migrate(listed());
+      this.#backend.migrate(listed(), context);
       check?.();
     };
-    const outcome = this.#run(() => `migration ${number}`, checksum, migrate);
+    const outcome = this.#run(() => `migration ${context.number}`, checksum, migrate);
     const { failure } = outcome;
     // The message of an unexpected error already names the migration.
     return failure === null || isUnexpected(failure.code)
       ? outcome
       : {
           ...outcome,
-          result: encodeFailure(failure.code, `${failure.message} (migration ${number})`),
+          result: encodeFailure(failure.code, `${failure.message} (migration ${context.number})`),
         };
   }
 

@@ -6,8 +6,6 @@ import { checker, MethodError, UNAVAILABLE } from "../errors.ts";
 import { SHARDS } from "./service-kind.ts";
 
 const POLL_MS = 50;
-/** How long a probe waits for the versions of the other members. */
-const ASK_MS = 500;
 
 /** The options of `ServedReplica.ready`. */
 export interface ReadyOptions {
@@ -15,6 +13,8 @@ export interface ReadyOptions {
   readonly timeoutMs?: number | undefined;
   /** Also waits until everything in this version is enabled on this node's replicas, even if that needs the deploy of other nodes. Default false. */
   readonly upgraded?: boolean | undefined;
+  /** Rejects as soon as a migration has failed. Default false: it waits, because the node retries the migration every 30 seconds. */
+  readonly failFast?: boolean | undefined;
 }
 
 /** Implements `ServedReplica.ready`. */
@@ -24,44 +24,32 @@ export async function whenReady(
   closing: AbortSignal,
   options: ReadyOptions | undefined,
 ): Promise<void> {
-  const { timeoutMs = Infinity, upgraded = false } = checker.resolve<ReadyOptions>(
+  const {
+    timeoutMs = Infinity,
+    upgraded = false,
+    failFast = false,
+  } = checker.resolve<ReadyOptions>(
     options,
-    { timeoutMs: undefined, upgraded: undefined },
-    { timeoutMs: is.integer(0), upgraded: is.boolean },
+    { timeoutMs: undefined, upgraded: undefined, failFast: undefined },
+    { timeoutMs: is.integer(0), upgraded: is.boolean, failFast: is.boolean },
   );
   for (const endMs = performance.now() + timeoutMs; ; await sleep(POLL_MS)) {
-    const obstacle = closing.aborted
-      ? "it is closing"
-      : (obstacleOf(service, node) ?? (await awaitedUpgrade(service, node, upgraded, endMs)));
+    const obstacle = closing.aborted ? "it is closing" : obstacleOf(service, node, upgraded);
     if (obstacle === null) {
       return;
     }
-    if (closing.aborted || performance.now() >= endMs) {
+    if (closing.aborted || performance.now() >= endMs || (failFast && obstacle instanceof Error)) {
       const cause = obstacle instanceof Error ? { cause: obstacle.cause } : {};
       throw new MethodError(UNAVAILABLE, `the node is not ready: ${messageOf(obstacle)}`, cause);
     }
   }
 }
 
-async function awaitedUpgrade(
-  { groupId, shards }: ReplicatedService,
-  { raft }: RunningNode,
-  isRequired: boolean,
-  endMs: number,
-): Promise<string | null> {
-  const asked = Array.from({ length: shards }, async (_, shard) => {
-    const group = raft.group(groupId + shard);
-    const capability = group && (await SHARDS.get(group)?.awaitedUpgrade(isRequired));
-    return capability ? `shard ${shard} has not enabled ${capability}` : null;
-  });
-  // A silent member must not fail a probe.
-  const limit = endMs - performance.now() < ASK_MS ? [sleep(ASK_MS, [], { ref: false })] : [];
-  return (await Promise.race([Promise.all(asked), ...limit])).find((each) => each !== null) ?? null;
-}
-
+/** Returns an error only for a failed migration. */
 function obstacleOf(
   { groupId, shards }: ReplicatedService,
   node: RunningNode,
+  needsUpgrade: boolean,
 ): Error | string | null {
   const config = problemOf(node, CONFIG_GROUP_ID);
   if (config !== null) {
@@ -81,8 +69,12 @@ function obstacleOf(
     const group = isMember ? node.raft.group(groupId + shard) : null;
     const migration = group && SHARDS.get(group)?.migrationProblem();
     if (migration) {
-      const cause = migration instanceof Error ? migration.cause : undefined;
-      return new Error(`${name} cannot use this version: ${messageOf(migration)}`, { cause });
+      const message = `${name} cannot use this version: ${messageOf(migration)}`;
+      return migration instanceof Error ? new Error(message, { cause: migration.cause }) : message;
+    }
+    const pending = needsUpgrade && group && SHARDS.get(group)?.pendingUpgrade();
+    if (pending) {
+      return `${name} has not enabled ${pending}`;
     }
   }
   return null;

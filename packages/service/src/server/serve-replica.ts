@@ -102,8 +102,8 @@ export interface ServedReplica extends RunningReplica {
    * also tries this version's pending migrations on each replica, and the node is not ready while one fails. In a rolling deploy, wait for
    * it before you stop the next node. Rejects with DT_SERVICE_UNAVAILABLE, which names the reason, at the timeout or when the node closes.
    *
-   * If every member already runs this version with `database`, it also waits until the migrations, or the switch from `state`, are applied here.
-   * That holds for the last node of a deploy. The earlier ones cannot wait, because the upgrade needs the next node.
+   * A follower does not wait until the migrations are applied, because they may need the next node of the deploy. To wait for that
+   * at the first start or after the last node, set `upgraded`.
    */
   ready(options?: ReadyOptions): Promise<void>;
 }

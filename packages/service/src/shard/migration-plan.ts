@@ -5,7 +5,7 @@ import { migrationCapability } from "../replica/capabilities.ts";
 import { encodeFailure, NO_RESULT, type Upgrade } from "../replica/entries.ts";
 import { MethodRunner, type Outcome } from "../replica/method-runner.ts";
 import { Recording } from "../sqlite/recording.ts";
-import { usesForeignKeys } from "../sqlite/sql-rules.ts";
+import { usesForeignKeys, wordsOf } from "../sqlite/sql-rules.ts";
 import { SqliteBackend } from "../sqlite/sqlite-backend.ts";
 import type { ShardContext } from "./shard-context.ts";
 
@@ -24,10 +24,6 @@ export class MigrationPlan {
   /** Rises when a trial fails and must start again. The caller then splits again. */
   get revision(): number {
     return this.#backend?.trials.revision ?? 0;
-  }
-
-  startAttempt(): void {
-    this.#backend?.trials.startAttempt();
   }
 
   /** Migrations share an entry, unless one runs with foreign keys and the next without. */
@@ -107,14 +103,17 @@ export class MigrationPlan {
     return outcome;
   }
 
-  /** The text selects only the first trial, so that a migration that relies on the rule of earlier versions keeps its result. */
+  /** Without `exactMigrations`, the text counts even if that SQL never runs, because earlier versions have promised that. */
   #usesForeignKeys(migration: Migration): boolean {
     const { isChecked, hasEffects } = this.#context.replica.progress;
     if (this.#backend === null || !(isChecked || hasEffects)) {
       return true;
     }
+    const texts = typeof migration === "string" ? [migration, wordsOf(migration)] : [migration];
+    const isExact = hasEffects && this.#context.replica.service.exactMigrations === true;
     return (
-      this.#backend.trials.foreignKeys.get(migration) ?? usesForeignKeys(migration, hasEffects)
+      !this.#backend.trials.withoutForeignKeys.has(migration) &&
+      (isExact || texts.every((text) => usesForeignKeys(text, hasEffects)))
     );
   }
 }

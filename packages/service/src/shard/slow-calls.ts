@@ -10,6 +10,8 @@ const REMEMBERED_MS = 60_000;
 const SILENCE_MS = 2000;
 /** A client retries immediately, so the response to a call that must wait is delayed. */
 const RETRY_MS = 200;
+/** The calls of a method wait this long for a node that no longer reports. They then fail, so that the caller learns why. */
+const RESTART_MS = 5000;
 /** The client of a live read has left a node that is silent for this long. */
 const MAX_LIVE_MS = 3000;
 /** The leader runs a write, then applies it, and then the followers do. */
@@ -42,7 +44,7 @@ export class SlowCalls {
   readonly #context: ShardContext;
   readonly #calls = new Map<number, KnownCall>();
   /** The last report of each node that is unavailable because of a method. */
-  readonly #blocked = new Map<number, SlowCall>();
+  readonly #blocked = new Map<number, SlowCall & { readonly atMs: number }>();
 
   constructor(context: ShardContext) {
     this.#context = context;
@@ -72,8 +74,9 @@ export class SlowCalls {
     if (call.nodeId !== undefined && call.state === "returned") {
       this.#blocked.delete(call.nodeId);
     } else if (call.nodeId !== undefined) {
-      this.#blocked.set(call.nodeId, call);
-      this.#awaitNode(call.nodeId, call);
+      const report = { ...call, atMs: this.#context.nowMs() };
+      this.#blocked.set(call.nodeId, report);
+      this.#awaitNode(call.nodeId, report);
     }
     const { key, ms, state } = call;
     const keptMs = Math.min(state === "running" ? SILENCE_MS + ms : Infinity, REMEMBERED_MS);
@@ -116,10 +119,16 @@ export class SlowCalls {
   ): Promise<ServiceError | null> {
     const { group } = this.#context;
     const isKnown = this.has(key, isForAnyReplica);
+    // With this status, a client of any version draws no conclusion about its earlier attempts.
+    const status = isWrite ? Status.flowControl : Status.invalid;
     if (this.holds(name) && (!isKnown || this.#calls.get(key)?.state === "returned")) {
-      return this.#retryLater(
-        `${name} has blocked another node, and waits until that node is back`,
+      const message = `${name} has blocked another node, and isolateSlowMethods disables it until that node is back`;
+      const isOverdue = [...this.#blocked.values()].some(
+        ({ method, atMs }) => method === name && this.#context.nowMs() - atMs >= RESTART_MS,
       );
+      return isOverdue && call.live === undefined
+        ? new ServiceError(status, BLOCKED, message)
+        : this.#retryLater(message);
     }
     if (!isKnown) {
       return null;
@@ -131,8 +140,7 @@ export class SlowCalls {
     }
     if (state === "killed") {
       const message = `${name} has exceeded maxBlockMs with this input, and is rejected for a minute`;
-      // With this status, a client of any version draws no conclusion about its earlier attempts.
-      return new ServiceError(isWrite ? Status.flowControl : Status.invalid, BLOCKED, message);
+      return new ServiceError(status, BLOCKED, message);
     }
     if (state === "running") {
       return this.#retryLater(

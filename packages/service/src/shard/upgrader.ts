@@ -1,13 +1,5 @@
 import type { LeaderTasks, LeaderTerm } from "@dt/cluster/internal";
-import {
-  CHECKED,
-  EFFECTS,
-  Fit,
-  hasSame,
-  isMethod,
-  isMigration,
-  isSameCode,
-} from "../replica/capabilities.ts";
+import { CHECKED, EFFECTS, Fit, hasSame, isMethod, isMigration } from "../replica/capabilities.ts";
 import { DECLINED, encodeJson, EntryKind, failureOf, type Upgrade } from "../replica/entries.ts";
 import { migrationMs } from "./long-work.ts";
 import { MigrationPlan } from "./migration-plan.ts";
@@ -40,8 +32,6 @@ export class Upgrader {
   #rehearseMs = -Infinity;
   /** The last term in which an attempt has ended with this node as the leader. */
   #settledTerm = 0;
-  /** A member lacked this version. The node then stays ready when the last member gets it. */
-  #isEarly = false;
 
   /** `migrate` runs an upgrade on the current state, and logs it if it succeeds. */
   constructor(context: ShardContext, migrate: (upgrade: Upgrade) => Promise<Buffer>) {
@@ -88,7 +78,6 @@ export class Upgrader {
     if (context.nowMs() < this.#rehearseMs) {
       return this.#failure;
     }
-    this.#plan.startAttempt();
     const result = this.#timeRehearsal(progress.pending());
     if (result === null) {
       return "its migrations have not been tried";
@@ -101,22 +90,6 @@ export class Upgrader {
       logger.error(facts, "a migration fails on this replica's data, so the node is not ready");
     }
     return this.#failure;
-  }
-
-  /** The pending capability for which `ready` waits. Unless `isRequired`, it waits only for a database that needs no further deploy. */
-  async awaitedUpgrade(isRequired: boolean): Promise<string | undefined> {
-    const { group, replica } = this.#context;
-    const pending = replica.progress.pending().filter((each) => each !== CHECKED);
-    if (isRequired) {
-      return pending[0];
-    }
-    const awaited = pending.filter((each) => each === EFFECTS || isMigration(each));
-    if (awaited.length === 0 || replica.service.database === undefined || this.#isEarly) {
-      return undefined;
-    }
-    const members = [...(await group.memberCapabilities()).values()];
-    this.#isEarly ||= !members.every((code) => code !== null && isSameCode(code, replica.code));
-    return this.#isEarly ? undefined : awaited[0];
   }
 
   async #poll(term: LeaderTerm): Promise<void> {
@@ -203,7 +176,6 @@ export class Upgrader {
     const context = this.#context;
     const { group, replica, logger } = context;
     const startMs = context.nowMs();
-    this.#plan.startAttempt();
     try {
       for (let pending = capabilities; pending.length > 0;) {
         const [upgrade, next] = this.#plan.split(pending) as [Upgrade, Upgrade?];

@@ -72,8 +72,6 @@ export class Connection {
   mayFlush = false;
   /** Receives each text of a migration before it runs, and may throw. */
   onText: ((sql: string) => void) | null = null;
-  /** Receives each column that a statement of a migration assigns. */
-  onUpdate: ((table: string | null, column: string | null) => void) | null = null;
   /** Wraps each call of a migration function. `repeat` stands for an import, whose rows need not stay in memory. */
   intercept:
     | ((
@@ -107,9 +105,6 @@ export class Connection {
     CONNECTIONS.set(this.database, this);
     this.db.setAuthorizer((action, first, second, database) => {
       const { access } = this;
-      if (action === constants.SQLITE_UPDATE) {
-        this.onUpdate?.(first, second);
-      }
       if (access !== null && isSkipped(constants, access, action, first)) {
         return constants.SQLITE_IGNORE;
       }
@@ -122,7 +117,7 @@ export class Connection {
 
   /** Runs the statements of a migration. */
   script(sql: string): void {
-    for (const text of this.recording !== null || this.hasExactLevel ? splitScript(sql) : [sql]) {
+    for (const text of this.recording === null ? [sql] : splitScript(sql)) {
       this.#checkText(text, false);
       this.#record(text, null, "run", [], []);
     }

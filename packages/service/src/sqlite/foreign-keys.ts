@@ -1,13 +1,12 @@
 import type { DatabaseSync } from "node:sqlite";
 import { CONSTRAINT, Rejection } from "../errors.ts";
-import { foldName, quote } from "./tables.ts";
+import { quote } from "./tables.ts";
 
 const FIND_ORPHAN = 'SELECT "table" AS child, parent FROM pragma_foreign_key_check LIMIT 1';
 const FIND_CHILDREN = `SELECT child.name, "from" FROM sqlite_schema AS child, pragma_foreign_key_list(child.name)
   WHERE child.type = 'table' AND "table" = ? COLLATE NOCASE AND child.name <> "table" COLLATE NOCASE`;
-const UPDATE_ACTIONS = `SELECT child.name AS child, "from", "table" AS parent, target.name AS "to", pk
-  FROM sqlite_schema AS child, pragma_foreign_key_list(child.name) AS link, pragma_table_info("table") AS target
-  WHERE child.type = 'table' AND on_update NOT IN ('NO ACTION', 'RESTRICT') AND coalesce(target.name = link."to" COLLATE NOCASE, pk = seq + 1)`;
+const FIND_ACTION = `SELECT 1 FROM sqlite_schema AS child, pragma_foreign_key_list(child.name)
+  WHERE child.type = 'table' AND (on_update NOT IN ('NO ACTION', 'RESTRICT') OR on_delete NOT IN ('NO ACTION', 'RESTRICT'))`;
 const FIND_DEFERRED = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND sql LIKE '%DEFERRED%'";
 
 /** The temporary tables that `checkDeferred` needs. */
@@ -49,14 +48,8 @@ export class ForeignKeys {
     return [...found].slice(1);
   }
 
-  /** Whether these columns include a key with an `ON UPDATE` action, but not the column that refers to it. */
-  missesUpdate(updated: ReadonlySet<string>): boolean {
-    const has = (...names: unknown[]): boolean => updated.has(foldName(names.join(".")));
-    const links = this.#db.prepare(UPDATE_ACTIONS).all();
-    return links.some(
-      ({ child, from, parent, to, pk }) =>
-        (has(parent, to) || (pk === 1 && has(parent, "rowid"))) && !has(child, from),
-    );
+  hasActions(): boolean {
+    return this.#db.prepare(FIND_ACTION).get() !== undefined;
   }
 
   checkAllRows(hasDropped: boolean): void {

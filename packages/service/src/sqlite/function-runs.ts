@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import { serialize } from "node:v8";
+import type { MigrationContext } from "../replica/backend.ts";
 import type { Connection, How } from "./connection.ts";
 import type { SqliteDatabase, SqlValue } from "./database.ts";
 import { MAX_BYTES } from "./recording.ts";
@@ -9,28 +10,32 @@ interface Call {
   readonly text: string;
   readonly values: readonly SqlValue[];
   readonly repeat: ((db: SqliteDatabase) => void) | undefined;
-  /** What the function has learned: an `error`, a digest of the `rows`, or the fields that it has read from the result of `run`. */
-  readonly seen: Record<string, unknown>;
+  /** The error, or a digest of the result. */
+  outcome: string;
 }
 
 interface Run {
   readonly calls: Call[];
-  /** An `old` run belongs to an earlier attempt. A `partial` one cannot be replayed, and is `lost` if the function did not repeat it. */
-  state: "current" | "old" | "partial" | "lost";
+  /** The next run replaces an `unusable` one. After `differs`, the function is always called. */
+  state: "replayable" | "replaying" | "unusable" | "differs";
+  /** The run was interrupted to turn off foreign keys. */
+  isInterrupted?: boolean;
 }
 
-/** Replays the statements of a migration function in later trials, because the function may have consumed its input. */
+/** Each trial calls a migration function. If an earlier trial has consumed the function's input, its statements are replayed instead. */
 export class FunctionRuns {
-  readonly #runs = new Map<object, Run>();
+  /** By the number of the migration. */
+  readonly #runs = new Map<number, Run>();
 
-  /** Starts an attempt. It calls each function again, because the function's input may have changed. */
+  /** Call it after a failure, because an operator may then correct the input. */
   expire(): void {
-    for (const [migration, run] of this.#runs) {
-      if (run.state === "partial") {
-        this.#runs.delete(migration);
-      } else if (run.state === "current") {
-        run.state = "old";
-      }
+    this.#runs.forEach((run) => (run.state = "unusable"));
+  }
+
+  noteInterruption(number: number): void {
+    const run = this.#runs.get(number);
+    if (run !== undefined) {
+      run.isInterrupted = true;
     }
   }
 
@@ -39,31 +44,46 @@ export class FunctionRuns {
   }
 
   /** Returns false if the trial must start again. */
-  run(migration: (db: never) => void, writer: Connection): boolean {
-    const earlier = this.#runs.get(migration);
-    if (earlier?.state === "current") {
-      return replay(earlier, writer);
+  run(migration: (db: never) => void, writer: Connection, context: MigrationContext): boolean {
+    const earlier = this.#runs.get(context.number);
+    if (earlier?.state === "replaying") {
+      const isSame = earlier.calls.every((call) => replay(call, writer.database) === call.outcome);
+      earlier.state = isSame ? "replaying" : "differs";
+      return isSame;
     }
-    const run: Run = { calls: [], state: "partial" };
-    this.#runs.set(migration, earlier ?? run);
-    const isComplete = record(migration, writer, run.calls);
-    const texts = new Set(run.calls.map(({ text }) => text));
-    const omitted = earlier?.calls.find(
-      ({ text, values }) => values.length > 0 && !texts.has(text),
-    );
-    if (earlier === undefined || omitted === undefined) {
-      this.#runs.set(migration, { ...run, state: isComplete ? "current" : "partial" });
-      return true;
-    }
-    if (earlier.state === "old") {
-      earlier.state = "current";
+    const calls: Call[] = [];
+    this.#runs.set(context.number, earlier ?? { calls, state: "unusable" });
+    const isComplete = record(migration, writer, calls);
+    const [before, now] = [textsOf(earlier?.calls ?? []), textsOf(calls)];
+    const isCovered = [...now].every((text) => before.has(text));
+    if (earlier?.state === "replayable" && isCovered && now.size < before.size) {
+      earlier.state = "replaying";
       return false;
     }
-    earlier.state = "lost";
-    throw new Error(
-      `the function had to run again, and omitted ${omitted.text.slice(0, 200)}; create its iterators inside the function`,
+    const starts = new Set([...now].map((text) => startOf(text)));
+    const omitted = earlier?.calls.find(
+      ({ text, values }) => values.length > 0 && !now.has(text) && !starts.has(startOf(text)),
     );
+    if (omitted !== undefined) {
+      const problem = `ran again and omitted ${startOf(omitted.text)}; create its iterators inside the function`;
+      if (context.isExact && earlier?.isInterrupted === true) {
+        throw new Error(`the migration ${problem}`);
+      }
+      context.warn(problem);
+    }
+    const state = isComplete && earlier?.state !== "differs" ? "replayable" : "differs";
+    this.#runs.set(context.number, { calls, state });
+    return true;
   }
+}
+
+/** The first words, such as `INSERT INTO users`. The rest of a statement may vary between runs. */
+function startOf(text: string): string {
+  return text.trim().split(/\W+/u, 3).join(" ");
+}
+
+function textsOf(calls: readonly Call[]): Set<string> {
+  return new Set(calls.map(({ text }) => text));
 }
 
 /** Returns false if `calls` is incomplete. */
@@ -73,21 +93,18 @@ function record(migration: (db: never) => void, writer: Connection, calls: Call[
     const values = given.map((each) => (each instanceof Uint8Array ? Buffer.from(each) : each));
     const text = typeof sql === "string" ? sql : sql.join("?");
     const last = calls.at(-1)?.text;
-    const seen: Call["seen"] = {};
-    calls.push({ how, text: text === last ? last : text, values, repeat, seen });
+    const call = { how, text: text === last ? last : text, values, repeat, outcome: "" };
+    calls.push(call);
     bytes += 8 + (text === last ? 0 : text.length);
     values.forEach((each) => (bytes += 8 + ((each as { length?: number } | null)?.length ?? 0)));
     const { intercept } = writer;
     writer.intercept = null;
     try {
-      const result = execute() as Call["seen"];
-      if (how === "run") {
-        return new Proxy(result, { get: (_, key: string) => (seen[key] = result[key]) });
-      }
-      seen["rows"] = digestOf(result);
+      const result = execute();
+      call.outcome = digestOf(result, how);
       return result;
     } catch (error) {
-      seen["error"] = String(error);
+      call.outcome = String(error);
       throw error;
     } finally {
       writer.intercept = bytes > MAX_BYTES ? null : intercept;
@@ -101,24 +118,19 @@ function record(migration: (db: never) => void, writer: Connection, calls: Call[
   }
 }
 
-/** Returns false at the first result on which the function might have acted differently. */
-function replay(run: Run, { database }: Connection): boolean {
-  const differing = run.calls.findIndex(({ how, text, values, repeat, seen }) => {
-    try {
-      const result: unknown = repeat ? repeat(database) : database[how](text, ...values);
-      const found = (how === "run" ? result : { rows: digestOf(result) }) as Call["seen"];
-      return Object.keys(seen).some((key) => seen[key] !== found[key]);
-    } catch (error) {
-      return seen["error"] !== String(error);
-    }
-  });
-  if (differing >= 0) {
-    run.calls.length = differing + 1;
-    run.state = "partial";
+function replay({ how, text, values, repeat }: Call, db: SqliteDatabase): string {
+  try {
+    return digestOf(repeat ? repeat(db) : db[how](text, ...values), how);
+  } catch (error) {
+    return String(error);
   }
-  return differing < 0;
 }
 
-function digestOf(rows: unknown): string {
-  return hash("sha256", serialize(rows), "base64");
+function digestOf(result: unknown, how: How): string {
+  // The getter of a large rowid throws.
+  return how === "run"
+    ? Object.values(Object.getOwnPropertyDescriptors(result))
+        .map(({ value }) => String(value))
+        .join()
+    : hash("sha256", serialize(result), "base64");
 }

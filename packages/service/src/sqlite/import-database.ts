@@ -38,7 +38,9 @@ const OLD_OBJECTS = `
  * one. Every node needs the file until the migration has run, and never opens it afterwards. `simulateService` and a new cluster need it again.
  * The file may have any size. Each shard gets all rows.
  *
- * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, statistics, and the stored form of full-text and R-tree indexes.
+ * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, statistics, and full-text and R-tree tables.
+ * With `keepIndexes`, every search gives the file's result. Without it, a full-text index is rebuilt from its content, unless it has
+ * entries and the `WHEN` clause of a trigger selects them by a column outside the index.
  * It fails, and the node logs why, if the file breaks a constraint or the rules for SQL in the service reference, or has text that is not UTF-8.
  * Below feature level 6, it rebuilds full-text indexes, omits statistics, and rejects contentless tables and triggers on views.
  *
@@ -47,15 +49,20 @@ const OLD_OBJECTS = `
  */
 export function importDatabase(
   path: string,
-  options: { readonly rejectTimeZones?: boolean | undefined } | undefined,
+  options:
+    | { readonly rejectTimeZones?: boolean | undefined; readonly keepIndexes?: boolean | undefined }
+    | undefined,
 ): (db: Database) => void;
 /** Creates a migration that copies the schema and the rows of a SQLite file. It only warns of `localtime` and `utc`. */
 export function importDatabase(path: string): (db: Database) => void;
 export function importDatabase(
   path: string,
-  options: { readonly rejectTimeZones?: boolean | undefined } = {},
+  options: {
+    readonly rejectTimeZones?: boolean | undefined;
+    readonly keepIndexes?: boolean | undefined;
+  } = {},
 ): (db: Database) => void {
-  warnOfUnknown("importDatabase", options, { rejectTimeZones: true });
+  warnOfUnknown("importDatabase", options, { rejectTimeZones: true, keepIndexes: true });
   const migration = (db: Database): void => {
     const connection = CONNECTIONS.get(db);
     const exact = connection?.hasExactLevel === true ? connection : null;
@@ -97,6 +104,10 @@ export function importDatabase(
         }
       }
       object = null;
+      warnOfHeader(source, db, path);
+      if (exact !== null && options.keepIndexes !== true) {
+        objects.forEach(({ name, sql }) => refreshIndex(db, String(name), String(sql)));
+      }
       if (exact !== null) {
         copyInternalTables(source, db);
       } else if (db.get(findTable("sqlite_sequence")) !== undefined) {
@@ -151,6 +162,57 @@ function declareVirtual(connection: Connection, name: string, sql: string): void
       ? `SELECT 1 FROM ${quote(name)} ('a') LIMIT 1`
       : `PRAGMA table_info(${table})`,
   );
+}
+
+/** Programs may rely on the import to repair a stale full-text index, as in 0.5.0. */
+function refreshIndex(db: Database, name: string, sql: string): void {
+  const module = moduleOf(sql) ?? "";
+  if (!/^fts[345]$/u.test(module) || /\bcontent\s*=\s*(?:''|""|[,)])/iu.test(sql)) {
+    return;
+  }
+  if (/\bcontent\s*=/iu.test(sql)) {
+    const segments = quote(`${name}_${module === "fts5" ? "idx" : "segdir"}`);
+    if (db.get(`SELECT 1 FROM ${segments}`) !== undefined && isPartial(db, name, sql)) {
+      return;
+    }
+    MIGRATION_LOGGERS.get(db)?.warn(
+      { table: name },
+      `the import rebuilds ${name}, which can change search results; set keepIndexes to copy it`,
+    );
+  }
+  db.run(`INSERT INTO ${quote(name)} (${quote(name)}) VALUES ('rebuild')`);
+}
+
+/** Whether a trigger selects the rows of a full-text index by a column that the index lacks. */
+function isPartial(db: Database, name: string, definition: string): boolean {
+  const indexed = foldName(definition).split(/\W+/u);
+  return db
+    .all<{ sql: string }>("SELECT sql FROM sqlite_schema WHERE type = 'trigger'")
+    .some(({ sql }) => {
+      const [head = "", body = ""] = foldName(wordsOf(sql)).split(/\bbegin\b/u);
+      // A comparison of the old and the new value only detects a change.
+      const condition = head.replaceAll(
+        /\w+\s*\.\s*(\w+)\s*(?:<>|!=|is\s+not)\s*\w+\s*\.\s*\1\b/gu,
+        "",
+      );
+      const columns = condition.match(/(?<=\b(?:old|new)\s*\.\s*)\w+/gu) ?? [];
+      return (
+        body.split(/\W+/u).includes(foldName(name)) &&
+        columns.some((each) => !indexed.includes(each))
+      );
+    });
+}
+
+function warnOfHeader(source: DatabaseSync, db: Database, path: string): void {
+  for (const pragma of ["user_version", "application_id"]) {
+    const value = Number(source.prepare(`PRAGMA ${pragma}`).get()?.[pragma]);
+    if (value !== 0) {
+      MIGRATION_LOGGERS.get(db)?.warn(
+        { path },
+        `the import omits ${pragma} = ${value}, so an export has 0`,
+      );
+    }
+  }
 }
 
 function rebuildVirtual(

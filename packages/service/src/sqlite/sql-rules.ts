@@ -169,7 +169,8 @@ export function deniedReason(
       return LOCAL_TABLES.test(first ?? "") ? `the table ${first} is reserved` : null;
     default:
       if (access === "read" || access === "write") {
-        return "only a migration may change the schema";
+        const analyzes = action === codes.SQLITE_ANALYZE || first === "sqlite_stat1";
+        return `only a migration may change the schema${analyzes ? " or run ANALYZE" : ""}`;
       }
       if (database === "temp") {
         return NO_TEMPORARY;

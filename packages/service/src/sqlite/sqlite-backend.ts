@@ -9,6 +9,7 @@ import {
   type Backend,
   EXACT_LEVEL,
   type Migration,
+  type MigrationContext,
   SQL_LEVEL,
   type Storage,
   type WriteStart,
@@ -236,7 +237,19 @@ export class SqliteBackend implements Backend {
     }
   }
 
-  migrate(migrations: Iterable<Migration>): void {
+  migrate(migrations: Iterable<Migration>, context: MigrationContext): void {
+    const { revision } = this.trials;
+    try {
+      this.#migrate(migrations, context);
+    } catch (error) {
+      if (revision === this.trials.revision) {
+        this.trials.functions.expire();
+      }
+      throw error;
+    }
+  }
+
+  #migrate(migrations: Iterable<Migration>, context: MigrationContext): void {
     const writer = this.#writer;
     const { isOldEntry } = writer;
     const trials = this.#isTrial && !isOldEntry ? this.trials : null;
@@ -247,7 +260,9 @@ export class SqliteBackend implements Backend {
       if (restricts) {
         this.#functions.allowInIndexes(false);
       }
-      migrator.run(migrations);
+      for (const migration of migrations) {
+        migrator.run(migration, context);
+      }
     } finally {
       if (restricts) {
         this.#functions.allowInIndexes(true);

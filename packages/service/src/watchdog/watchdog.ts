@@ -21,7 +21,8 @@ export interface WatchdogOptions {
   readonly maxBlockMs?: number | undefined;
   /**
    * While a method blocks a node, or has ended one that has not returned, all its calls wait on the other nodes. One method then cannot
-   * take the majority, but its quick calls wait too. Default false: only the same call waits.
+   * take the majority, but its quick calls wait too. Five seconds after the node has ended, they fail with DT_SERVICE_BLOCKED.
+   * Default false: only the same call waits.
    */
   readonly isolateSlowMethods?: boolean | undefined;
 }
