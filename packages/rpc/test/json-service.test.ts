@@ -171,6 +171,18 @@ test("an interceptor that would be skipped causes a warning", async () => {
   ]);
 });
 
+test("an unrelated option named metadata causes a warning, and sends none", async () => {
+  const { sample } = await start([], { token: "default" });
+  using emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  for (const metadata of [{ a: 1 }, new Map([["a", "b"]]), "a"]) {
+    expect(await sample.metadata(undefined, { metadata: metadata as never })).toEqual({});
+  }
+  expect(emit).toHaveBeenCalledWith(
+    expect.stringContaining("metadata is ignored"),
+    "OptionWarning",
+  );
+});
+
 test("metadata reaches neither nested calls nor logs", async () => {
   let log = "";
   const note = (facts: unknown) => void (log += inspect(facts, { depth: 3 }));
@@ -187,12 +199,10 @@ test("metadata that cannot be delivered fails the call before it is sent", async
   const { sample, client } = await start();
   const send = (metadata: unknown) => sample.echo(1, { metadata: metadata as Metadata });
   expect(await send({ a: "x".repeat(8184) })).toBe(1);
-  for (const metadata of [{ a: "x".repeat(8185) }, { a: 1 }, new Map([["a", "b"]]), "a"]) {
-    await expect(send(metadata)).rejects.toMatchObject({
-      code: "DT_RPC_OPTIONS",
-      mayHaveExecuted: false,
-    });
-  }
+  await expect(send({ a: "x".repeat(8185) })).rejects.toMatchObject({
+    code: "DT_RPC_OPTIONS",
+    mayHaveExecuted: false,
+  });
   (client.connection!.peer.capabilities as string[]).length = 2;
   await expect(send({ a: "b" })).rejects.toMatchObject({
     code: "DT_RPC_NO_METADATA",

@@ -65,10 +65,9 @@ async function start() {
               if (amount === 100 && stock.state.get("a")! > 0) {
                 throw new ServiceError(Status.invalid, "EXISTS", "added before");
               }
-              const total = await stock.write(amount).finally(async () => {
-                await once("afterWrite");
-                await group.readBarrier();
-              });
+              const total = await stock.write(amount);
+              await once("afterWrite");
+              await group.readBarrier();
               return total;
             },
             addTwice: async (amount) => (await stock.write(amount), stock.write(amount)),

@@ -25,7 +25,8 @@ export interface MethodCallOptions {
   readonly waitForConnection?: boolean;
   /**
    * Strings for the handler and the server's interceptors, of up to 8 KiB as JSON. They are not logged, and a `parent` does not pass
-   * them on. A peer that does not support them fails the call with DT_RPC_NO_METADATA. Default: none.
+   * them on. A peer that does not support them fails the call with DT_RPC_NO_METADATA. With any other type of value, the call has no
+   * metadata, and causes a warning. Default: none.
    */
   readonly metadata?: Metadata | undefined;
 }

@@ -1,4 +1,4 @@
-import { isRecord, tryParseJson } from "@dt/codec/internal";
+import { isRecord, tryParseJson, warnOnce } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 
 /** Strings that accompany one call, such as a token or a tenant. Names are case-sensitive. As JSON, they may have 8 KiB. */
@@ -15,7 +15,7 @@ function isMetadata(value: unknown): value is Metadata {
   );
 }
 
-/** Returns a copy. An invalid value is passed on, so that the call fails. */
+/** Returns a copy. An invalid value is passed on, so that the call does not get the defaults in its place. */
 export function mergeMetadata(
   defaults: Metadata | undefined,
   given: Metadata | undefined,
@@ -23,17 +23,18 @@ export function mergeMetadata(
   return [defaults, given].find((each) => !isMetadata(each ?? {})) ?? { ...defaults, ...given };
 }
 
-/** Returns null if it is empty, and DT_RPC_OPTIONS if it is invalid. The error contains no value. */
+/** Returns null if it is empty or invalid, and DT_RPC_OPTIONS if it is too large. The error contains no value. */
 export function encodeMetadata(metadata: unknown): string | RpcError | null {
-  const invalid = (problem: string): RpcError =>
-    new RpcError({ code: "DT_RPC_OPTIONS", problems: [`metadata: ${problem}`] });
   if (!isMetadata(metadata)) {
-    return invalid("must be a plain object of strings");
+    // The options of a released program may have an unrelated property of this name.
+    warnOnce("the option metadata is ignored; pass a plain object of strings", "OptionWarning");
+    return null;
   }
   const json = JSON.stringify(metadata);
   const bytes = Buffer.byteLength(json);
   if (bytes > MAX_BYTES) {
-    return invalid(`has ${bytes} bytes as JSON, and the limit is ${MAX_BYTES}`);
+    const problems = [`metadata: has ${bytes} bytes as JSON, and the limit is ${MAX_BYTES}`];
+    return new RpcError({ code: "DT_RPC_OPTIONS", problems });
   }
   return json === "{}" ? null : json;
 }

@@ -21,8 +21,8 @@ export const MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: "rpc/socket/shared-lookup.js",
-        find: "name.pending ??=",
-        replace: "return dns.lookup(host, options, done); name.pending ??=",
+        find: "void share(host, options).prompt",
+        replace: "return dns.lookup(host, options, done); void share(host, options).prompt",
       },
     ],
     failure: /^liveness: unavailable during dead-name/u,
