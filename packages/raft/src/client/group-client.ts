@@ -1,4 +1,4 @@
-import { definedFields, is } from "@dt/codec/internal";
+import { is } from "@dt/codec/internal";
 import {
   type Decode,
   type Encode,
@@ -8,6 +8,7 @@ import {
   type MethodKey,
   type ResponseOf,
   type Responses,
+  type RpcError,
   type ServiceDefinition,
 } from "@dt/rpc";
 import {
@@ -50,6 +51,13 @@ export type GroupClient<D extends ServiceDefinition> = {
   ]: GroupCall<D["methods"][K]>;
 };
 
+type Writable<T> = { -readonly [K in keyof T]: T[K] };
+
+/** Only a rejection by `apply` is also the result of an earlier attempt. It has an empty detail. */
+function isEarlyRejection({ detail }: RpcError): boolean {
+  return detail?.length !== 0;
+}
+
 const RULES = {
   definition: DEFINITION,
   client: is.matching(
@@ -72,12 +80,16 @@ export function createGroupClient<D extends ServiceDefinition>(
   checker.check({ definition, client, options }, RULES);
   const { groupId, commands, timeoutMs, session, metadata, ...unknown } = options;
   checker.reject(Object.keys(unknown).map((name) => `${name}: unknown option`));
-  const withDefaults = (given: Pick<CallOptions, "metadata" | "signal"> = {}): object => ({
-    timeoutMs,
+  const withDefaults = <T extends CallOptions | StreamOptions>(given: T = {} as T): Writable<T> => {
     // Of a handler's context, only the signal is an option.
-    ...("connection" in given ? { signal: given.signal } : definedFields(given)),
-    metadata: (metadata ?? metadataIn(given)) && mergeMetadata(metadata, metadataIn(given)),
-  });
+    const merged = Object.assign(
+      {} as Writable<T>,
+      "connection" in given ? { signal: given.signal } : given,
+    ) as Writable<T>;
+    merged.timeoutMs ??= timeoutMs;
+    merged.metadata = (metadata ?? metadataIn(given)) && mergeMetadata(metadata, metadataIn(given));
+    return merged;
+  };
   const methods: Record<string, unknown> = {};
   for (const [key, command] of methodCommands(definition, commands)) {
     const method = definition.methods[key] as MethodDefinition;
@@ -86,13 +98,15 @@ export function createGroupClient<D extends ServiceDefinition>(
     const decode: Decode<unknown> = (body, start, end) =>
       decodeTyped(method.responseType as MessageCodec<unknown>, body, start, end);
     const name = `${definition.fullName}/${method.name}`;
-    const optionsOf = (given?: CallOptions): CallOptions => ({
-      session: session === true && given?.idempotent !== true && given?.anyMember !== true,
-      describe: () => name,
-      // Only a rejection by `apply` is also the result of an earlier attempt. It has an empty detail.
-      isEarlyRejection: ({ detail }) => given?.idempotent !== true && detail?.length !== 0,
-      ...withDefaults(given),
-    });
+    const describe = (): string => name;
+    const optionsOf = (given?: CallOptions): CallOptions => {
+      const merged = withDefaults(given);
+      merged.session ??=
+        session === true && merged.idempotent !== true && merged.anyMember !== true;
+      merged.describe ??= describe;
+      merged.isEarlyRejection ??= merged.idempotent === true ? undefined : isEarlyRejection;
+      return merged;
+    };
     const defaults = optionsOf();
     const call = (request: unknown, given?: CallOptions): Promise<unknown> =>
       client.call(
