@@ -65,7 +65,7 @@ async function leaderWith(first: string, later: Migration[], exactMigrations = f
     }
     return failure?.join() ?? replica.backend.read((db) => (db as Database).all(query));
   };
-  return { rehearse, migrate, replica, apply, warnings };
+  return { plan, rehearse, migrate, replica, apply, warnings };
 }
 
 describe("a migration", NEEDS_SQLITE, () => {
@@ -229,6 +229,37 @@ describe("a migration", NEEDS_SQLITE, () => {
     expect(migrate("SELECT a FROM s ('p*')")).toEqual([{ a: "pear" }, { a: "plum" }]);
   });
 
+  test("with exactMigrations, keeps the input that it has read before it turns off foreign keys", async () => {
+    const rows = [7].values();
+    const migration: Migration = (db) => {
+      const read = [...rows];
+      db.run(KEYS_OFF);
+      read.forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
+    };
+    const { migrate } = await leaderWith(schema(), [migration], true);
+    expect(migrate("SELECT a FROM junk")).toEqual([{ a: 7 }]);
+  });
+
+  test("does not repeat the deletions of a readiness trial after its input was emptied", async () => {
+    const ids = [1];
+    const { plan, rehearse, migrate } = await leaderWith(schema(), [
+      (db) => ids.forEach((id) => db.run`DELETE FROM p WHERE id = ${id}`),
+    ]);
+    rehearse();
+    plan.markEarly();
+    ids.pop();
+    expect(migrate()).toHaveLength(2);
+  });
+
+  test("rebuilds an imported index whose content reads a virtual table", async () => {
+    const file = join(scratchDirectory(), "old.db");
+    using source = new (loadSqlite().DatabaseSync)(file);
+    source.exec(`CREATE VIEW v AS SELECT 1 AS id, value AS t FROM json_each('["a"]');
+      CREATE VIRTUAL TABLE s USING fts5 (t, content = v, content_rowid = id)`);
+    const { migrate } = await leaderWith(schema(), [importDatabase(file)]);
+    expect(migrate("SELECT rowid FROM s ('a')")).toEqual([{ rowid: 1 }]);
+  });
+
   test("runs again if the data that it has read has changed", async () => {
     const { rehearse, migrate, replica, apply } = await leaderWith(schema(), [
       (db) => {
@@ -255,6 +286,9 @@ describe("a migration", NEEDS_SQLITE, () => {
           (db) => {
             [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
             db.run(KEYS_OFF);
+            // With foreign keys, this ends the first run.
+            db.run`INSERT INTO c VALUES (9)`;
+            db.run`DELETE FROM c`;
           },
         ],
         isExact,

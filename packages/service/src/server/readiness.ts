@@ -13,7 +13,7 @@ export interface ReadyOptions {
   readonly timeoutMs?: number | undefined;
   /** Also waits until everything in this version is enabled on this node's replicas, even if that needs the deploy of other nodes. Default false. */
   readonly upgraded?: boolean | undefined;
-  /** Rejects as soon as a migration has failed. Default false: it waits, because the node retries the migration every 30 seconds. */
+  /** With `database`, rejects as soon as a migration has failed. Default false: it waits, because the node retries the migration every 30 seconds. */
   readonly failFast?: boolean | undefined;
 }
 

@@ -80,6 +80,11 @@ export class MigrationPlan {
     }
   }
 
+  /** Call it after a trial that only checks readiness. */
+  markEarly(): void {
+    this.#backend?.trials.functions.markEarly();
+  }
+
   /** Call it after the last entry, because a later migration may correct an earlier one. */
   warnOfSchema(): void {
     const { group, logger } = this.#context;

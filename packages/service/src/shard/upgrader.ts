@@ -84,6 +84,7 @@ export class Upgrader {
     }
     const failure = failureOf(result);
     this.#failure = failure && this.#withCause(failure);
+    this.#plan.markEarly();
     this.#rehearseMs = failure === null ? Infinity : context.nowMs() + RETRY_MS;
     if (failure !== null) {
       const facts = { groupId: group.groupId, code: failure[0], reason: failure[1] };

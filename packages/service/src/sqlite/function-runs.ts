@@ -5,6 +5,8 @@ import type { Connection, How } from "./connection.ts";
 import type { SqliteDatabase, SqlValue } from "./database.ts";
 import { MAX_BYTES } from "./recording.ts";
 
+const ADDS_ROWS = /^\s*(?:SELECT|INSERT(?!\s+OR\s+REPLACE))\b(?!.*\bDO\s+UPDATE\b)/isu;
+
 interface Call {
   readonly how: How;
   readonly text: string;
@@ -20,6 +22,8 @@ interface Run {
   state: "replayable" | "replaying" | "unusable" | "differs";
   /** The run was interrupted to turn off foreign keys. */
   isInterrupted?: boolean;
+  /** The run only checked readiness, possibly long ago, so an operator may have emptied its input since. */
+  isEarly?: boolean;
 }
 
 /** Each trial calls a migration function. If an earlier trial has consumed the function's input, its statements are replayed instead. */
@@ -30,6 +34,10 @@ export class FunctionRuns {
   /** Call it after a failure, because an operator may then correct the input. */
   expire(): void {
     this.#runs.forEach((run) => (run.state = "unusable"));
+  }
+
+  markEarly(): void {
+    this.#runs.forEach((run) => (run.isEarly = true));
   }
 
   noteInterruption(number: number): void {
@@ -56,17 +64,24 @@ export class FunctionRuns {
     const isComplete = record(migration, writer, calls);
     const [before, now] = [textsOf(earlier?.calls ?? []), textsOf(calls)];
     const isCovered = [...now].every((text) => before.has(text));
-    if (earlier?.state === "replayable" && isCovered && now.size < before.size) {
+    const isSafe =
+      earlier?.isEarly !== true ||
+      [...before].every((text) => now.has(text) || ADDS_ROWS.test(text));
+    if (earlier?.state === "replayable" && isCovered && isSafe && now.size < before.size) {
+      context.warn("ran again with fewer statements, so its earlier run is replayed");
       earlier.state = "replaying";
       return false;
     }
-    const starts = new Set([...now].map((text) => startOf(text)));
-    const omitted = earlier?.calls.find(
-      ({ text, values }) => values.length > 0 && !now.has(text) && !starts.has(startOf(text)),
+    const isStrict = context.isExact && earlier?.isInterrupted === true;
+    const starts = Map.groupBy(calls, ({ text }) => startOf(text));
+    const omitted = earlier?.calls.find(({ text, values }) =>
+      isStrict
+        ? starts.get(startOf(text))?.pop() === undefined
+        : values.length > 0 && !starts.has(startOf(text)),
     );
     if (omitted !== undefined) {
       const problem = `ran again and omitted ${startOf(omitted.text)}; create its iterators inside the function`;
-      if (context.isExact && earlier?.isInterrupted === true) {
+      if (isStrict) {
         throw new Error(`the migration ${problem}`);
       }
       context.warn(problem);

@@ -106,7 +106,9 @@ export function importDatabase(
       object = null;
       warnOfHeader(source, db, path);
       if (exact !== null && options.keepIndexes !== true) {
-        objects.forEach(({ name, sql }) => refreshIndex(db, String(name), String(sql)));
+        for (const { name, sql } of objects) {
+          refreshIndex(source, db, String(name), String(sql));
+        }
       }
       if (exact !== null) {
         copyInternalTables(source, db);
@@ -165,7 +167,7 @@ function declareVirtual(connection: Connection, name: string, sql: string): void
 }
 
 /** Programs may rely on the import to repair a stale full-text index, as in 0.5.0. */
-function refreshIndex(db: Database, name: string, sql: string): void {
+function refreshIndex(source: DatabaseSync, db: Database, name: string, sql: string): void {
   const module = moduleOf(sql) ?? "";
   if (!/^fts[345]$/u.test(module) || /\bcontent\s*=\s*(?:''|""|[,)])/iu.test(sql)) {
     return;
@@ -173,12 +175,22 @@ function refreshIndex(db: Database, name: string, sql: string): void {
   if (/\bcontent\s*=/iu.test(sql)) {
     const segments = quote(`${name}_${module === "fts5" ? "idx" : "segdir"}`);
     if (db.get(`SELECT 1 FROM ${segments}`) !== undefined && isPartial(db, name, sql)) {
+      MIGRATION_LOGGERS.get(db)?.warn(
+        { table: name },
+        `the import keeps ${name} as it is stored, because a trigger selects its rows; rebuild it if it is stale`,
+      );
       return;
     }
     MIGRATION_LOGGERS.get(db)?.warn(
       { table: name },
       `the import rebuilds ${name}, which can change search results; set keepIndexes to copy it`,
     );
+    if (module === "fts5") {
+      // Its rebuild command cannot read a virtual table.
+      db.run(`INSERT INTO ${quote(name)} (${quote(name)}) VALUES ('delete-all')`);
+      copyRows(source, db, name, true);
+      return;
+    }
   }
   db.run(`INSERT INTO ${quote(name)} (${quote(name)}) VALUES ('rebuild')`);
 }
@@ -192,7 +204,7 @@ function isPartial(db: Database, name: string, definition: string): boolean {
       const [head = "", body = ""] = foldName(wordsOf(sql)).split(/\bbegin\b/u);
       // A comparison of the old and the new value only detects a change.
       const condition = head.replaceAll(
-        /\w+\s*\.\s*(\w+)\s*(?:<>|!=|is\s+not)\s*\w+\s*\.\s*\1\b/gu,
+        /\w+\s*\.\s*(\w+)\s*(?:[<>!=]+|is(?:\s+not)?(?:\s+distinct\s+from)?)\s*\w+\s*\.\s*\1\b/gu,
         "",
       );
       const columns = condition.match(/(?<=\b(?:old|new)\s*\.\s*)\w+/gu) ?? [];

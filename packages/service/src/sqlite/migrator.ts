@@ -5,6 +5,7 @@ import type { ForeignKeys } from "./foreign-keys.ts";
 import { FunctionRuns } from "./function-runs.ts";
 import { droppedTable, explainTemporary, usesForeignKeys, wordsOf } from "./sql-rules.ts";
 import { foldName } from "./tables.ts";
+import { importedBytes } from "./import-database.ts";
 
 const DEFERS = /^\s*PRAGMA\s+(?:\w+\s*\.\s*)?defer_foreign_keys\s*[=(]\s*(?:ON|TRUE|YES|1)\b/iu;
 const CHANGES_ROWS = /\b(?<!\bON\s+)(?:DELETE|UPDATE|REPLACE)\b/iu;
@@ -49,7 +50,10 @@ export class Migrator {
     const [writer, trials] = [this.#writer, this.#trials];
     const hasEffects = writer.recording !== null;
     const mayDefer = context.isExact && hasEffects && writer.hasExactLevel;
-    const seen = this.#watch(mayDefer);
+    // A function that runs to its end can be replayed, although it has consumed its input.
+    const runsToEnd =
+      context.isExact && typeof migration !== "string" && importedBytes(migration) === 0;
+    const seen = this.#watch(mayDefer, runsToEnd);
     let failure: { readonly error: unknown } | null = null;
     let isValid = true;
     try {
@@ -83,12 +87,12 @@ export class Migrator {
     const isOffByText = hasEffects && !context.isExact && !this.#hasKeys && !needsKeysOff;
     if (isOffByText && seen.changesRows && writer.unlimited(() => this.#keys.hasActions())) {
       context.warn(
-        "runs without ON DELETE and ON UPDATE actions, because its text has DROP TABLE or foreign_keys = OFF; set exactMigrations to run them",
+        "runs without ON DELETE and ON UPDATE actions, because its text has DROP TABLE or foreign_keys = OFF; exactMigrations runs them, which can change its result unless it executes that pragma",
       );
     }
   }
 
-  #watch(mayDefer: boolean): Seen {
+  #watch(mayDefer: boolean, runsToEnd: boolean): Seen {
     const writer = this.#writer;
     const hasEffects = writer.recording !== null;
     const children = new Set<string>();
@@ -116,7 +120,7 @@ export class Migrator {
           .forEach((each) => children.add(foldName(each)));
         children.delete(foldName(table));
       }
-      if (seen.needsKeysOff && this.#hasKeys && this.#trials !== null) {
+      if (seen.needsKeysOff && this.#hasKeys && this.#trials !== null && !runsToEnd) {
         throw new Error("the migration starts again without foreign keys");
       }
     };
