@@ -287,8 +287,8 @@ describe("a migration", NEEDS_SQLITE, () => {
             [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
             db.run(KEYS_OFF);
             // With foreign keys, this ends the first run.
-            db.run`INSERT INTO c VALUES (9)`;
-            db.run`DELETE FROM c`;
+            void db.run`INSERT INTO c VALUES (9)`;
+            void db.run`DELETE FROM c`;
           },
         ],
         isExact,
