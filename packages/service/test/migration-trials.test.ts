@@ -181,24 +181,21 @@ describe("a migration", NEEDS_SQLITE, () => {
     ["", "", 3],
     ["", "INSERT INTO d VALUES ('a', 0)", 4],
     ["WHEN NOT new.hidden", "", 3],
-    ["WHEN NOT new.hidden", "INSERT INTO d VALUES ('a', 0)", 1],
-  ])(
-    "rebuilds an imported index unless it is partial: %j, %j",
-    async (condition, insert, count) => {
-      const file = join(scratchDirectory(), "old.db");
-      using source = new (loadSqlite().DatabaseSync)(file);
-      source.exec(`PRAGMA user_version = 3; CREATE TABLE d (t, hidden); INSERT INTO d VALUES ('a', 1), ('a', 1), ('a', 1);
+    ["WHEN NOT new.hidden", "INSERT INTO d VALUES ('a', 0)", 4],
+  ])("rebuilds an imported index without keepIndexes: %j, %j", async (condition, insert, count) => {
+    const file = join(scratchDirectory(), "old.db");
+    using source = new (loadSqlite().DatabaseSync)(file);
+    source.exec(`PRAGMA user_version = 3; CREATE TABLE d (t, hidden); INSERT INTO d VALUES ('a', 1), ('a', 1), ('a', 1);
       CREATE VIRTUAL TABLE s USING fts5 (t, content = d); CREATE VIRTUAL TABLE f USING fts4 (t, content=d);
       CREATE TRIGGER added AFTER INSERT ON d ${condition} BEGIN
         INSERT INTO s (rowid, t) VALUES (new.rowid, new.t); INSERT INTO f (docid, t) VALUES (new.rowid, new.t); END; ${insert}`);
-      const { migrate, warnings } = await leaderWith(schema(), [importDatabase(file)]);
-      expect(
-        migrate("SELECT t FROM s ('a') UNION ALL SELECT t FROM f WHERE f MATCH 'a'"),
-      ).toHaveLength(2 * count);
-      expect(warnings.join().includes("keepIndexes")).toBe(count > 1);
-      expect(warnings.join()).toContain("omits user_version = 3");
-    },
-  );
+    const { migrate, warnings } = await leaderWith(schema(), [importDatabase(file)]);
+    expect(
+      migrate("SELECT t FROM s ('a') UNION ALL SELECT t FROM f WHERE f MATCH 'a'"),
+    ).toHaveLength(2 * count);
+    expect(warnings.join()).toContain("keepIndexes");
+    expect(warnings.join()).toContain("omits user_version = 3");
+  });
 
   test.each([0, 1])(
     "stores the rows of an iterator after %i earlier attempts",
@@ -240,15 +237,21 @@ describe("a migration", NEEDS_SQLITE, () => {
     expect(migrate("SELECT a FROM junk")).toEqual([{ a: 7 }]);
   });
 
-  test("does not repeat the deletions of a readiness trial after its input was emptied", async () => {
-    const ids = [1];
-    const { plan, rehearse, migrate } = await leaderWith(schema(), [
-      (db) => ids.forEach((id) => db.run`DELETE FROM p WHERE id = ${id}`),
+  test.each([
+    ["DELETE FROM p WHERE id = ?", "an emptied list", 2],
+    ["INSERT INTO c VALUES (?)", "an emptied list", 2],
+    ["DELETE FROM p WHERE id = ?", "an iterator", 1],
+    ["INSERT INTO c VALUES (?)", "an iterator", 3],
+  ])("after a readiness trial, %s with %s leaves %i rows", async (sql, kind, count) => {
+    const list = [1];
+    const ids = kind === "an iterator" ? list.values() : list;
+    const { plan, rehearse, migrate, replica } = await leaderWith(schema(), [
+      (db) => [...ids].forEach((id) => db.run(sql, id)),
     ]);
     rehearse();
-    plan.markEarly();
-    ids.pop();
-    expect(migrate()).toHaveLength(2);
+    plan.endEarlyTrial(replica.progress.pending());
+    list.pop();
+    expect(migrate()).toHaveLength(count);
   });
 
   test("rebuilds an imported index whose content reads a virtual table", async () => {

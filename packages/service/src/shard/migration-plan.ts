@@ -80,9 +80,9 @@ export class MigrationPlan {
     }
   }
 
-  /** Call it after a trial that only checks readiness. */
-  markEarly(): void {
-    this.#backend?.trials.functions.markEarly();
+  /** Call it after a successful trial that only checks readiness, because the next one may be much later. */
+  endEarlyTrial(capabilities: readonly string[]): void {
+    this.#backend?.trials.functions.keepConsuming(() => this.rehearse(capabilities));
   }
 
   /** Call it after the last entry, because a later migration may correct an earlier one. */

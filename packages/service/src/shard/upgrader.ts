@@ -84,9 +84,11 @@ export class Upgrader {
     }
     const failure = failureOf(result);
     this.#failure = failure && this.#withCause(failure);
-    this.#plan.markEarly();
+
     this.#rehearseMs = failure === null ? Infinity : context.nowMs() + RETRY_MS;
-    if (failure !== null) {
+    if (failure === null) {
+      this.#plan.endEarlyTrial(progress.pending());
+    } else {
       const facts = { groupId: group.groupId, code: failure[0], reason: failure[1] };
       logger.error(facts, "a migration fails on this replica's data, so the node is not ready");
     }

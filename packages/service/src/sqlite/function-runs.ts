@@ -5,8 +5,6 @@ import type { Connection, How } from "./connection.ts";
 import type { SqliteDatabase, SqlValue } from "./database.ts";
 import { MAX_BYTES } from "./recording.ts";
 
-const ADDS_ROWS = /^\s*(?:SELECT|INSERT(?!\s+OR\s+REPLACE))\b(?!.*\bDO\s+UPDATE\b)/isu;
-
 interface Call {
   readonly how: How;
   readonly text: string;
@@ -22,8 +20,6 @@ interface Run {
   state: "replayable" | "replaying" | "unusable" | "differs";
   /** The run was interrupted to turn off foreign keys. */
   isInterrupted?: boolean;
-  /** The run only checked readiness, possibly long ago, so an operator may have emptied its input since. */
-  isEarly?: boolean;
 }
 
 /** Each trial calls a migration function. If an earlier trial has consumed the function's input, its statements are replayed instead. */
@@ -36,8 +32,17 @@ export class FunctionRuns {
     this.#runs.forEach((run) => (run.state = "unusable"));
   }
 
-  markEarly(): void {
-    this.#runs.forEach((run) => (run.isEarly = true));
+  /**
+   * Keeps only the runs that have consumed their input, which an immediate second trial shows. A later trial could not distinguish
+   * them from a run whose input an operator has emptied.
+   */
+  keepConsuming(repeatTrial: () => void): void {
+    const open = (): Run[] =>
+      [...this.#runs.values()].filter(({ state }) => state === "replayable");
+    if (open().length > 0) {
+      repeatTrial();
+      open().forEach((run) => (run.state = "unusable"));
+    }
   }
 
   noteInterruption(number: number): void {
@@ -64,10 +69,7 @@ export class FunctionRuns {
     const isComplete = record(migration, writer, calls);
     const [before, now] = [textsOf(earlier?.calls ?? []), textsOf(calls)];
     const isCovered = [...now].every((text) => before.has(text));
-    const isSafe =
-      earlier?.isEarly !== true ||
-      [...before].every((text) => now.has(text) || ADDS_ROWS.test(text));
-    if (earlier?.state === "replayable" && isCovered && isSafe && now.size < before.size) {
+    if (earlier?.state === "replayable" && isCovered && now.size < before.size) {
       context.warn("ran again with fewer statements, so its earlier run is replayed");
       earlier.state = "replaying";
       return false;

@@ -39,8 +39,7 @@ const OLD_OBJECTS = `
  * The file may have any size. Each shard gets all rows.
  *
  * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, statistics, and full-text and R-tree tables.
- * With `keepIndexes`, every search gives the file's result. Without it, a full-text index is rebuilt from its content, unless it has
- * entries and the `WHEN` clause of a trigger selects them by a column outside the index.
+ * With `keepIndexes`, every search gives the file's result. Without it, a full-text index is rebuilt from its content.
  * It fails, and the node logs why, if the file breaks a constraint or the rules for SQL in the service reference, or has text that is not UTF-8.
  * Below feature level 6, it rebuilds full-text indexes, omits statistics, and rejects contentless tables and triggers on views.
  *
@@ -173,14 +172,6 @@ function refreshIndex(source: DatabaseSync, db: Database, name: string, sql: str
     return;
   }
   if (/\bcontent\s*=/iu.test(sql)) {
-    const segments = quote(`${name}_${module === "fts5" ? "idx" : "segdir"}`);
-    if (db.get(`SELECT 1 FROM ${segments}`) !== undefined && isPartial(db, name, sql)) {
-      MIGRATION_LOGGERS.get(db)?.warn(
-        { table: name },
-        `the import keeps ${name} as it is stored, because a trigger selects its rows; rebuild it if it is stale`,
-      );
-      return;
-    }
     MIGRATION_LOGGERS.get(db)?.warn(
       { table: name },
       `the import rebuilds ${name}, which can change search results; set keepIndexes to copy it`,
@@ -193,26 +184,6 @@ function refreshIndex(source: DatabaseSync, db: Database, name: string, sql: str
     }
   }
   db.run(`INSERT INTO ${quote(name)} (${quote(name)}) VALUES ('rebuild')`);
-}
-
-/** Whether a trigger selects the rows of a full-text index by a column that the index lacks. */
-function isPartial(db: Database, name: string, definition: string): boolean {
-  const indexed = foldName(definition).split(/\W+/u);
-  return db
-    .all<{ sql: string }>("SELECT sql FROM sqlite_schema WHERE type = 'trigger'")
-    .some(({ sql }) => {
-      const [head = "", body = ""] = foldName(wordsOf(sql)).split(/\bbegin\b/u);
-      // A comparison of the old and the new value only detects a change.
-      const condition = head.replaceAll(
-        /\w+\s*\.\s*(\w+)\s*(?:[<>!=]+|is(?:\s+not)?(?:\s+distinct\s+from)?)\s*\w+\s*\.\s*\1\b/gu,
-        "",
-      );
-      const columns = condition.match(/(?<=\b(?:old|new)\s*\.\s*)\w+/gu) ?? [];
-      return (
-        body.split(/\W+/u).includes(foldName(name)) &&
-        columns.some((each) => !indexed.includes(each))
-      );
-    });
 }
 
 function warnOfHeader(source: DatabaseSync, db: Database, path: string): void {
