@@ -267,8 +267,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * Appends an entry, and resolves with its result once it is applied. Rejects with the errors of `propose`.
    *
    * A handler of this group can leave the errors of `write` and `readBarrier` uncaught. Its client is then redirected to the leader, or
-   * learns that the outcome is unknown if the handler has written before. The handler of a session call may write only once.
-   * Both rely on the handler's async context, so wrap a write that you pass to a callback queue with `AsyncLocalStorage.bind`.
+   * learns that the outcome is unknown if the handler may have written. The handler of a session call may write only once.
+   * The session follows the handler's async context, so wrap a write that you pass to a callback queue with `AsyncLocalStorage.bind`.
    */
   write(payload: Uint8Array, bizType: number = 0): Promise<R> {
     return write(this, payload, bizType);
@@ -556,7 +556,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       const error = new RaftError({ code: "DT_RAFT_UNSUPPORTED", groupId, capability, nodeIds });
       // The handlers of other state machines respond with DT_RPC_HANDLER_FAILED, as in earlier releases.
       if (GROUP_OF_MACHINE.has(this.stateMachine)) {
-        PROMISE_FAILURES.set(error, { error, groupId, writes: currentWrites() });
+        PROMISE_FAILURES.set(error, { error, group: this, writes: currentWrites() });
       }
       throw error;
     }

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { Readable } from "node:stream";
 import {
   addService,
@@ -9,18 +10,20 @@ import {
   unary,
 } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createGroupClient, createStateMachine, MemoryLog, RaftClient } from "../../src/index.ts";
 import { simulateStateMachine } from "../../testing/index.ts";
 import { startServers, Sum } from "./server.kit.ts";
 
 const Stock = jsonService("Stock", {
   add: unary<number, number>(),
+  addQueued: unary<number, number>(),
   addTwice: unary<number, number>(),
   get: unary<void, [number, string]>(),
   count: serverStream<number, string>(),
 });
 const BUG = 13;
+const outsideHandlers = AsyncLocalStorage.snapshot();
 
 function createStock() {
   return createStateMachine({
@@ -69,6 +72,12 @@ async function start() {
               await once("afterWrite");
               await group.readBarrier();
               return total;
+            },
+            async addQueued(amount) {
+              await once("beforeWrite");
+              const total = await outsideHandlers(() => stock.write(amount));
+              await once("afterWrite");
+              return stock.read(() => total);
             },
             addTwice: async (amount) => (await stock.write(amount), stock.write(amount)),
             get: (_, { metadata }) =>
@@ -143,6 +152,42 @@ test.for([
     expect(await stock.get()).toEqual([5, "t"]);
   },
 );
+
+test.for([
+  ["beforeWrite", false, 5],
+  ["afterWrite", false, true],
+  ["afterWrite", true, true],
+] as const)(
+  "a write from a callback queue is applied once after a transfer %s with session %s",
+  async ([step, session, outcome]) => {
+    const { stock, steps, transfer } = await start();
+    steps[step] = transfer;
+    expect(
+      await stock.addQueued(5, { session }).catch(({ mayHaveExecuted }) => mayHaveExecuted),
+    ).toBe(outcome);
+    expect(await stock.get()).toEqual([5, "t"]);
+  },
+);
+
+test("warns of an apply that returns its new state", async () => {
+  using warn = vi.spyOn(process, "emitWarning");
+  const { servers } = await startServers(1);
+  const applies = [
+    (state: { n: number }) => ({ n: state.n++ }),
+    (state: { n: number }) => ({ n: state.n + 1 }),
+  ];
+  for (const [at, apply] of applies.entries()) {
+    const stateMachine = createStateMachine({ state: { n: 0 }, apply });
+    const group = await servers[0]!.addGroup({
+      groupId: at + 1,
+      stateMachine,
+      log: new MemoryLog(),
+    });
+    await group.waitForLeader();
+    await stateMachine.write(null);
+    expect(warn.mock.calls.filter(([text]) => String(text).includes("in place"))).toHaveLength(at);
+  }
+});
 
 test("a handler's own rejection of a retry does not hide the first attempt", async () => {
   const { stock, steps, transfer } = await start();

@@ -2,7 +2,13 @@ import { is, rejectAtCaller } from "@dt/codec/internal";
 import { checker, RaftError } from "../../errors.ts";
 import { hasSessionEntry } from "../sessions/session-call.ts";
 import { asAsync, type Proposal, type ReadWaiter, type StateMachine } from "../state-machine.ts";
-import { startCounting, type HandlerWrites, PROMISE_FAILURES } from "./handler-writes.ts";
+import {
+  numberIfShared,
+  recordShared,
+  startCounting,
+  type HandlerWrites,
+  PROMISE_FAILURES,
+} from "./handler-writes.ts";
 
 /** The options of `RaftGroup.readBarrier`. */
 export interface ReadBarrierOptions {
@@ -25,7 +31,7 @@ interface Group<R> {
 
 /** Implements `RaftGroup.write`. */
 export function write<R>(group: Group<R>, bytes: Uint8Array, bizType: number): Promise<R> {
-  return new Promise((succeed) => {
+  return new Promise((resolve) => {
     if (!ArrayBuffer.isView(bytes)) {
       checker.reject(["payload: must be a Buffer or a Uint8Array"]);
     }
@@ -38,9 +44,15 @@ export function write<R>(group: Group<R>, bytes: Uint8Array, bizType: number): P
       ? bytes
       : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const writes = startCounting();
+    const shared = numberIfShared(writes);
+    const succeed = (result: R): void => {
+      recordShared(group, shared);
+      resolve(result);
+    };
     const fail = (error: RaftError): void => {
+      recordShared(group, error.mayHaveExecuted ? shared : 0);
       writes.count -= error.mayHaveExecuted ? 0 : 1;
-      succeed(rejectForHandler(error, group.groupId, writes));
+      resolve(rejectForHandler(error, group, writes));
     };
     group.propose(bizType, payload, 0, payload.length, { succeed, fail });
   });
@@ -70,8 +82,7 @@ export function readBarrier<R, T>(
         reject(error);
       }
     };
-    const fail = (error: RaftError): void =>
-      resolve(rejectForHandler(error, group.groupId, writes));
+    const fail = (error: RaftError): void => resolve(rejectForHandler(error, group, writes));
     group.read({ ready, fail }, anyMember);
   });
 }
@@ -79,10 +90,10 @@ export function readBarrier<R, T>(
 /** Rejects with a copy of the error that a handler of the group can pass on to its client. */
 function rejectForHandler(
   { fault, cause }: RaftError,
-  groupId: number,
+  group: { readonly groupId: number },
   writes: HandlerWrites,
 ): Promise<never> {
   const error = new RaftError(fault, cause === undefined ? undefined : { cause });
-  PROMISE_FAILURES.set(error, { error, groupId, writes });
+  PROMISE_FAILURES.set(error, { error, group, writes });
   return rejectAtCaller(error);
 }

@@ -1,6 +1,11 @@
 import { CommandTable, type Handler, type IncomingRequest, ServiceError, Status } from "@dt/rpc";
 import { ERROR_RESPONSES } from "@dt/rpc/internal";
-import { countingWrites, PROMISE_FAILURES } from "../../node/promises/handler-writes.ts";
+import {
+  countingWrites,
+  currentWrites,
+  overlapsSharedWrite,
+  PROMISE_FAILURES,
+} from "../../node/promises/handler-writes.ts";
 import { asServiceError } from "../handlers/request-failure.ts";
 
 const FIRST_APPLICATION_COMMAND = 256;
@@ -22,10 +27,16 @@ export class GroupCommands extends CommandTable {
 
 function responseTo(thrown: unknown, request: IncomingRequest): ServiceError | null {
   const failure = PROMISE_FAILURES.get(thrown as object);
-  if (failure?.groupId !== request.groupId) {
+  if (failure?.group.groupId !== request.groupId) {
     return null;
   }
-  const { error, writes } = failure;
+  const { error, group } = failure;
+  // A queue may have run the failed operation outside its handler.
+  const writes = currentWrites().request === request ? currentWrites() : failure.writes;
+  if (writes.count === 0 && overlapsSharedWrite(group, writes)) {
+    // That write is outside the call's session, so no client may retry.
+    return new ServiceError(Status.internal, "DT_RAFT_OUTCOME_UNKNOWN", error.message);
+  }
   const code = error.code === "DT_RAFT_NOT_LEADER" ? "DT_RAFT_LEADERSHIP_LOST" : error.code;
   return writes.count === 0
     ? asServiceError(error)
