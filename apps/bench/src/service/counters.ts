@@ -107,12 +107,19 @@ export async function serveWithLayer({
   }
 }
 
-export async function serveTyped({
-  state,
+async function openNode({
   nodeId,
   members,
   directory,
-}: CountersOptions): Promise<void> {
+}: CountersOptions): Promise<{ data: DataDirectory; server: RaftServer }> {
+  const node = { clusterId: name, nodeId };
+  const data = await DataDirectory.open({ ...node, path: join(directory, String(nodeId)) });
+  const server = new RaftServer({ ...node, members });
+  return { data, server };
+}
+
+export async function serveTyped(options: CountersOptions): Promise<void> {
+  const { state, members } = options;
   if (state === "none") {
     const server = new RpcServer();
     server.addService(COUNTERS, { add: ({ amount }) => amount, get: () => 0 });
@@ -120,9 +127,7 @@ export async function serveTyped({
     await server.listen({ host, port });
     return;
   }
-  const node = { clusterId: name, nodeId };
-  const data = await DataDirectory.open({ ...node, path: join(directory, String(nodeId)) });
-  const server = new RaftServer({ ...node, members });
+  const { data, server } = await openNode(options);
   const stateMachine = createStateMachine({ state: new Map(), apply: addTo });
   await server.addGroup({ groupId: GROUP, log: data.log(GROUP), stateMachine });
   addService(server.commands(GROUP), COUNTERS, {
@@ -132,12 +137,8 @@ export async function serveTyped({
   await server.listen();
 }
 
-export async function serveByHand({
-  state,
-  nodeId,
-  members,
-  directory,
-}: CountersOptions): Promise<void> {
+export async function serveByHand(options: CountersOptions): Promise<void> {
+  const { state, members } = options;
   if (state === "none") {
     const server = new RpcServer();
     server.commands.on(ADD, (request, body, start, end) =>
@@ -151,15 +152,13 @@ export async function serveByHand({
   let add = (input: z.infer<typeof INPUT>): number => addTo(counters, input);
   let storage: { appliesAsync: true; store: StateStore } | null = null;
   if (state === "sqlite") {
-    const db = new DatabaseSync(join(directory, `${nodeId}.db`));
+    const db = new DatabaseSync(join(options.directory, `${options.nodeId}.db`));
     storage = { appliesAsync: true, store: sqliteStore(db) };
     db.exec(TABLE);
     const upsert = db.prepare(UPSERT);
     add = ({ key, amount }) => upsert.get(key, amount)?.["value"] as number;
   }
-  const node = { clusterId: name, nodeId };
-  const data = await DataDirectory.open({ ...node, path: join(directory, String(nodeId)) });
-  const server = new RaftServer({ ...node, members });
+  const { data, server } = await openNode(options);
   await server.addGroup<number>({
     groupId: GROUP,
     log: data.log(GROUP),
