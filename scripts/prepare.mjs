@@ -6,7 +6,7 @@ import { join, sep } from "node:path";
 import { useRelativeImports } from "./relative-imports.mjs";
 import { isInstalled, products, root } from "./workspaces.mjs";
 
-// Detect a checkout by the variable and marker file of boot.mjs. `npx dt` also runs this script,
+// Detect a checkout by the variable and marker file of boot.mjs. npx also runs this script,
 // possibly during a build.
 const { DT_BOOT, npm_command: command, npm_config_local_prefix: project } = process.env;
 const isCheckout =

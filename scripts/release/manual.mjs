@@ -61,10 +61,10 @@ export function stageLibraryManual(directory, name) {
   for (const page of [`${home}README.md`, `${home}CHANGELOG.md`, ...manual]) {
     const file = packedPath(page);
     const original = readFileSync(file, "utf8");
-    const needsCommand = original.includes("npx dt");
+    const needsCommand = /^ *`?dt \w|start `dt /mu.test(original);
     const text = original.replaceAll(LINK, (link, label, href) => {
       if (href === undefined) {
-        // `npx dt` needs the `dt` package, and would otherwise download an unrelated one.
+        // Only the `dt` package has the command.
         return needsCommand
           ? link
           : link

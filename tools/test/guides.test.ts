@@ -32,12 +32,14 @@ const READMES = globSync(["packages/*/README.md", "apps/server/README.md"], { cw
 test.each(READMES)("the example of %s runs as printed", async (page) => {
   const text = /^```ts\n([^]*?)^```/mu.exec(readGuide(page))?.[1] ?? "";
   expect(text).toContain("import ");
-  const servers = (readGuide(page).match(/npx dt dev --\w+/gu) ?? []).map((command): Step => ({
-    line: 0,
-    kind: "background",
-    text: command,
-    expected: ["The cluster serves"],
-  }));
+  const servers = (readGuide(page).match(/(?<=start `)dt dev --\w+/gu) ?? []).map(
+    (command): Step => ({
+      line: 0,
+      kind: "background",
+      text: command,
+      expected: ["The cluster serves"],
+    }),
+  );
   const printed = /(?<=(?:It|program|run) prints (?:`[^`]+` and )?`)[^`]+/gu;
   const expected = readGuide(page).match(printed) ?? [];
   await follow([

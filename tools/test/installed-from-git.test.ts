@@ -95,7 +95,7 @@ describe("installed from git", needs("a git checkout", existsSync(join(root, ".g
     const clone = scratchDirectory();
     execFileSync("git", ["clone", "--quiet", root, clone]);
     const options = { cwd: clone, encoding: "utf8", env } as const;
-    const { status, stderr } = spawnSync("npx", ["dt", "kv", "get", "a"], options);
+    const { status, stderr } = spawnSync("npx", ["--offline", "dt", "kv", "get", "a"], options);
     expect([status, stderr]).toEqual([1, expect.stringContaining("run npm start")]);
     const made = execFileSync("git", ["status", "--porcelain", "--ignored"], options);
     expect(made).toBe("");

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
@@ -48,4 +48,41 @@ test("no handwritten user page has more than 2,500 words of prose", () => {
     1000,
   );
   expect(counts.filter(({ words }) => words > 2500)).toEqual([]);
+});
+
+/** A command, dependency or link that asks a registry for `dt` or `@dt/…`. An alias or a file does not. */
+const FETCHES_DT =
+  /\b(?:npx|pnpx|bunx|(?:npm|pnpm|yarn|bun)(?: +-\S+| global)* +(?:i|install|add|update|exec|x|dlx))(?: +[^\s`&;|#]+)*?[ =]+(?:dt|@dt\/[\w-]+)(?![\w/-]|\.\w|@npm:|@file:)|"dt": "(?:[\d^~*>]|latest)|(?:npm:|npmjs\.com\/package\/)dt(?![\w-])/u;
+
+test.each([
+  ["npx dt dev", true],
+  ["npx -p node@26 dt", true],
+  ["Run `npm i -g zod dt@latest`", true],
+  ["pnpm dlx dt", true],
+  ["yarn add @dt/rpc", true],
+  ['"dt": "^0.5.0"', true],
+  ["npm install ./dt-0.5.0.tgz && dt dev", false],
+  ["npm install dt@npm:NAME", false],
+])("%s fetches an unrelated package: %s", (line, expected) => {
+  expect(FETCHES_DT.test(line)).toBe(expected);
+});
+
+test("no page, example or hint leads to the unrelated dt on npm", () => {
+  const others = globSync(
+    [
+      "{.changeset,.github,deploy,docs,examples,scripts,site,tools/src}/**/{*.*,Dockerfile}",
+      "{apps,packages}/*/{bin,examples,src}/**/*.*",
+    ],
+    {
+      cwd: root,
+      exclude: ["**/node_modules", "**/dist", "**/*.webp", "tools/src/released-tests"],
+      withFileTypes: true,
+    },
+  ).flatMap((entry) => (entry.isFile() ? [join(entry.parentPath, entry.name)] : []));
+  expect(others).toContain(join(root, "apps/cli/bin/dt.mjs"));
+  const found = [...PAGES.map((page) => join(root, page)), ...others].flatMap((file) => {
+    const match = FETCHES_DT.exec(readFileSync(file, "utf8"));
+    return match === null ? [] : [`${file}: ${match[0]}`];
+  });
+  expect(found).toEqual([]);
 });

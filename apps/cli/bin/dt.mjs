@@ -11,7 +11,7 @@ const [major, minor] = process.versions.node.split(".").map(Number);
 if (major < 24 || (major === 24 && minor < 11)) {
   process.stderr.write(
     `dt needs Node 24.11 or later, but this is Node ${process.versions.node} (${process.execPath}). ` +
-      "To run one command with a newer Node: npx -p node@26 dt\n",
+      "Upgrade Node, or use the server archive, which includes it.\n",
   );
   process.exit(1);
 }

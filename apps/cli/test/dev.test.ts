@@ -45,7 +45,7 @@ class Dev {
 
   /** The commands that `dt dev` suggests. */
   get commands(): string[] {
-    return [...this.process.stdout.matchAll(/^ {2}npx dt (.*)$/gmu)].map(([, text = ""]) => text);
+    return [...this.process.stdout.matchAll(/^ {2}dt (.*)$/gmu)].map(([, text = ""]) => text);
   }
 
   async stop(signal: NodeJS.Signals): Promise<number | string> {
@@ -88,7 +88,7 @@ describe("dt dev", () => {
     process.kill(dev.nodes[0]?.pid ?? 0, "SIGKILL");
     await until(
       () => `the report of the crash\n${dev.process.stderr}`,
-      () => (dev.process.stderr.includes("npx dt dev start 1") ? true : null),
+      () => (dev.process.stderr.includes("dt dev start 1") ? true : null),
     );
     expect(dev.process.stderr).toContain(
       "node 1 was terminated by SIGKILL; the other nodes keep running",

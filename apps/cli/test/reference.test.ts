@@ -30,7 +30,7 @@ describe("the command line reference", () => {
 
   it("has a README whose examples parse", async () => {
     const dt = await program();
-    for (const [, line = ""] of README.matchAll(/^npx dt ([^#\n]*)/gmu)) {
+    for (const [, line = ""] of README.matchAll(/^dt ([^#\n]*)/gmu)) {
       const words = line.trim().split(" ");
       let command = dt;
       for (
