@@ -2,13 +2,16 @@ import { availableParallelism } from "node:os";
 import { join, relative } from "node:path";
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { listTests, TIERS } from "./scripts/tiers.mjs";
+import { FULL_ONLY, listTests, TIERS } from "./scripts/tiers.mjs";
 import { readManifest, root, workspaceOf, workspaces } from "./scripts/workspaces.mjs";
 
 // In the directory of a workspace, only its own tests run.
 const scope = workspaceOf(`${relative(root, process.cwd())}/`);
 const scopes = scope === undefined ? workspaces : [scope];
-const tests = listTests(scopes);
+const omitted = process.env["DT_FULL"] === "0" ? FULL_ONLY : [];
+const tests = listTests(scopes).filter(
+  ({ path }) => !omitted.some((each) => path.startsWith(each)),
+);
 
 const SETUP = ["./test-kit/src/setup.ts", "./test-kit/src/each-file.ts"];
 const GLOBAL_SETUP = "./scripts/test/global-setup.mjs";

@@ -185,6 +185,7 @@ export const SHARED_EXCEPT = {
     "packages/raft-log-file/test/write-failure",
     "packages/raft/test/client/memory-budget",
     "packages/rpc/test/close",
+    "packages/rpc/test/hostile-peers",
     "packages/rpc/test/malformed",
     "packages/rpc/test/property/frames",
     "packages/rpc/test/reconnect",
@@ -204,6 +205,18 @@ export const SHARED_EXCEPT = {
     "packages/mq/test/job-features",
   ],
 };
+
+/** `.ci/run` omits these files without `--full`. They test the tooling and old releases, or soak. Each entry is the start of a path. */
+export const FULL_ONLY = [
+  "apps/bench/test/compare-",
+  "apps/bench/test/loads",
+  "apps/bench/test/released-service",
+  "apps/bench/test/service-bench",
+  "apps/bench/test/workloads",
+  "packages/rpc/test/fuzz/fuzz.memory",
+  "tools/test/checkout",
+  "tools/test/release/artifacts",
+];
 
 /**
  * What CI repeats on the oldest supported Node, besides the tests in `src`: TLS, compression, real disks, worker threads

@@ -5,4 +5,5 @@ export const RELEASES: readonly string[] = [
   "2cc2ba62",
   "b04252e8",
   "cddabb38",
+  "715ebb5a",
 ];

@@ -193,7 +193,7 @@ describe("packed packages", () => {
     execFileSync(join(root, "node_modules/.bin/tsc"), [...flags, "--types", "node", "example.ts"], {
       cwd: directory,
     });
-  }, 60_000);
+  });
 
   test("every @dt/rpc example runs with only @dt/rpc and @dt/codec", () => {
     const directory = project("rpc-examples", ["codec", "rpc"]);
@@ -216,7 +216,7 @@ describe("packed packages", () => {
     writeFileSync(join(directory, "example.ts"), readmeExample("mq"));
     assert.equal(run(directory, "example.ts"), "shipped one apple to anna\n");
     assert.equal(run(directory, "example.ts"), "shipped one apple to anna\n");
-  }, 60_000);
+  });
 
   test("a durable counter on @dt/raft and @dt/raft-log-file keeps its data across runs", async () => {
     const directory = project("raft-user", ["codec", "fiber", "rpc", "raft", "raft-log-file"]);

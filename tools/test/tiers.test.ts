@@ -7,10 +7,13 @@ import { expect, test } from "vitest";
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
 
-const { TIERS, SHARED_EXCEPT, OLDEST_NODE } = (await import(join(root, "scripts/tiers.mjs"))) as {
+const { TIERS, SHARED_EXCEPT, OLDEST_NODE, FULL_ONLY } = (await import(
+  join(root, "scripts/tiers.mjs")
+)) as {
   TIERS: Record<string, readonly string[]>;
   SHARED_EXCEPT: Record<string, readonly string[]>;
   OLDEST_NODE: readonly string[];
+  FULL_ONLY: readonly string[];
 };
 /** The tiers of `npm test`. */
 const FAST = ["unit", "integration"];
@@ -21,7 +24,7 @@ const listed = (
     execFileSync(
       process.execPath,
       ["node_modules/vitest/vitest.mjs", "list", "--filesOnly", "--json"],
-      { cwd: root, encoding: "utf8" },
+      { cwd: root, encoding: "utf8", env: { ...process.env, DT_FULL: "1" } },
     ),
   ) as { file: string; projectName: string }[]
 ).map(({ file, projectName }) => ({
@@ -45,13 +48,13 @@ test("each entry of a tier exists and is listed once", () => {
   expect(entries).toEqual([...new Set(entries)]);
 });
 
-test("each isolated file is in its tier, and each file for the oldest Node exists", () => {
+test("each isolated file is in its tier, and each file that CI selects exists", () => {
   for (const [tier, files] of Object.entries(SHARED_EXCEPT)) {
     files.forEach((file) => expect(listed).toContainEqual({ source: `${file}.test.ts`, tier }));
   }
   const isUsed = (prefix: string): boolean =>
     listed.some(({ source }) => source.startsWith(prefix));
-  expect(OLDEST_NODE.filter((prefix) => !isUsed(prefix))).toEqual([]);
+  expect([...OLDEST_NODE, ...FULL_ONLY].filter((prefix) => !isUsed(prefix))).toEqual([]);
 });
 
 test.each(Object.keys(TIERS).filter((tier) => !FAST.includes(tier)))(

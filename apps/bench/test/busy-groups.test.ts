@@ -35,4 +35,4 @@ test("loses no acknowledged write when a server is killed while many groups writ
       acknowledged,
     );
   }
-}, 120_000);
+});

@@ -38,4 +38,4 @@ test("overload sends every kind of heavy request and receives responses", async 
   }
   expect(report.extra["exits"]).toBe(0);
   expect(report.opsPerSec).toBeGreaterThan(0);
-}, 180_000);
+});

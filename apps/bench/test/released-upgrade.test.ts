@@ -92,9 +92,12 @@ const UPGRADES = [
   ["a21dfb20", "all nodes"],
   ["2cc2ba62", "one node"],
   ["cddabb38", "one node"],
+  ["715ebb5a", "one node"],
 ] as const;
+/** `.ci/run --full` sets the variable. */
+const TESTED = process.env["DT_FULL"] === "1" ? RELEASES : RELEASES.slice(-1);
 
-test.for(RELEASES)(
+test.for(TESTED)(
   "upgrades a cluster of %s node by node without failed calls or lost writes",
   { timeout: 300_000 },
   async (release, context) => {
@@ -113,7 +116,7 @@ test.for(RELEASES)(
   },
 );
 
-test.for(UPGRADES)(
+test.for(UPGRADES.filter(([release]) => TESTED.includes(release)))(
   "upgrades many busy groups of %s after a crash of %s, and applies each write once on every node",
   { timeout: 300_000 },
   async ([release, crashed], context) => {

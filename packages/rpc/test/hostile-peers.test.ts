@@ -1,5 +1,5 @@
 import { until } from "@dt/test-kit";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { startClient, startServer } from "./support/pair.ts";
@@ -43,8 +43,26 @@ async function trickle(peer: RawPeer, bytes: Uint8Array): Promise<void> {
   }
 }
 
+/** No handshake times out before `expire`, however slow the machine is. */
+function stopClock(): void {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+}
+
+/** Runs the clock until each peer has received a frame. */
+async function expire(peers: readonly RawPeer[]): Promise<string[]> {
+  const clock = setInterval(() => vi.advanceTimersByTime(10), 10);
+  try {
+    return await Promise.all(peers.map((peer) => peer.frame()));
+  } finally {
+    clearInterval(clock);
+    vi.useRealTimers();
+  }
+}
+
 describe("a peer that sends one byte at a time", () => {
   test("is rejected at the handshake timeout", async () => {
+    stopClock();
     const { server, address } = await startServer({ handshakeTimeoutMs: 50 });
     const client = await startClient({ address });
     let isOver = false;
@@ -54,7 +72,7 @@ describe("a peer that sends one byte at a time", () => {
     endless.set([0, 0, 0xff, 0xff]);
     const peers = await Promise.all(Array.from({ length: 5 }, () => rawConnect(address)));
     const trickling = peers.map((peer) => trickle(peer, endless));
-    const rejections = await Promise.all(peers.map((peer) => peer.frame()));
+    const rejections = await expire(peers);
     for (const rejection of rejections) {
       expect(rejection).toContain(hex("DT_RPC_HANDSHAKE_TIMEOUT"));
     }
@@ -122,7 +140,8 @@ describe("a long frame", () => {
 
 describe("peers that never finish the handshake", () => {
   test("are closed in time, use bounded resources, and block no other client", async () => {
-    const { server, address } = await startServer({ handshakeTimeoutMs: 1000, maxHandshakes: 50 });
+    stopClock();
+    const { server, address } = await startServer({ handshakeTimeoutMs: 50, maxHandshakes: 50 });
     const client = await startClient({ address });
     let isOver = false;
     const calling = keepCalling(client, () => isOver);
@@ -140,7 +159,7 @@ describe("peers that never finish the handshake", () => {
         await late.close();
       }
     }
-    const rejections = await Promise.all(peers.map((peer) => peer.frame()));
+    const rejections = await expire(peers);
     await Promise.all(peers.map((peer) => peer.closed()));
     const codes = ["DT_RPC_TOO_MANY_HANDSHAKES", "DT_RPC_HANDSHAKE_TIMEOUT"].map(hex);
     expect(

@@ -36,7 +36,9 @@ export function checkOutTests(root: string, commit: string, directory: string): 
   // The history checkers.
   symlinkSync(join(root, "tools", "dist"), join(directory, "tools", "dist"));
   if (existsSync(join(directory, "test-kit"))) {
-    symlinkSync(join(root, "test-kit", "dist"), join(directory, "test-kit", "dist"));
+    for (const part of ["test-kit/dist", "test-kit/node_modules"]) {
+      symlinkSync(join(root, part), join(directory, part));
+    }
   }
   const packages = ["apps", "packages"].flatMap((group) =>
     readdirSync(join(directory, group)).map((name) => join(group, name)),

@@ -11,7 +11,7 @@ import { compare, type FileResult } from "./compare.ts";
 import { EXPECTED_FAILURES } from "./expected-failures.ts";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
-const PREVIOUS_RELEASE = "cddabb38";
+const PREVIOUS_RELEASE = "715ebb5a";
 const END_TO_END = ["apps/cli/test/", "apps/server/test/"];
 const USAGE = `usage: node tools/dist/src/released-tests/main.js [--release COMMIT] [--workers N] [FILTER...]
 A filter is a part of the path of a test file. Default: --release ${PREVIOUS_RELEASE} --workers 1 ${END_TO_END.join(" ")}`;
@@ -72,10 +72,14 @@ async function runTests(
     "--reporter=json",
     `--outputFile.json=${report}`,
   ];
+  // Since 0.5.0, vitest selects a test by its source file.
+  const names = existsSync(join(directory, "scripts/test")) ? files.map(sourceOf) : files;
+  // This keeps the release's setup from building, which would overwrite the current build through the links.
+  const env = { ...process.env, TURBO_HASH: "released" };
   const vitest = spawn(
     process.execPath,
-    [join(ROOT, "node_modules", "vitest", "vitest.mjs"), "run", ...flags, ...files],
-    { cwd: directory, stdio: "inherit" },
+    [join(ROOT, "node_modules", "vitest", "vitest.mjs"), "run", ...flags, ...names],
+    { cwd: directory, env, stdio: "inherit" },
   );
   const [code] = (await once(vitest, "exit")) as [number | null];
   if (!existsSync(report)) {

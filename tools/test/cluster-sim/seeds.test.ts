@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "vitest";
 import { describeFailures } from "../../src/cluster-sim/search/report.ts";
 import { Simulator } from "../../src/cluster-sim/search/simulator.ts";
 
-const SEEDS = Array.from({ length: 40 }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: process.env["DT_FULL"] === "1" ? 40 : 15 }, (_, at) => at + 1);
 const MAIN = fileURLToPath(new URL("../../src/cluster-sim/main.js", import.meta.url));
 
 const simulator = new Simulator();
