@@ -72,7 +72,7 @@ beforeAll(async () => {
   ]) {
     await run("root", `auth ${line}`);
   }
-}, 120_000);
+});
 
 afterAll(() => cluster?.close());
 

@@ -11,7 +11,7 @@ let cluster: Cluster;
 
 beforeAll(async () => {
   cluster = await startCluster({ directory: join(directory, "data"), nodeCount: 3 });
-}, 120_000);
+});
 
 afterAll(() => cluster?.close());
 

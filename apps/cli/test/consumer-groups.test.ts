@@ -33,4 +33,4 @@ it("shows the lag of consumer groups and seeks them to other offsets", async () 
   expect(await dt("group", "delete", "billing")).toMatchObject({ stdout: "deleted billing\n" });
   expect((await dt("group", "delete", "billing")).stderr).toContain("DT_MQ_GROUP_UNKNOWN");
   expect((await dt("group", "list")).stdout).not.toContain("billing");
-}, 120_000);
+});

@@ -18,7 +18,7 @@ beforeAll(async () => {
   cluster = await startCluster({ directory: join(cwd, "data"), nodeCount: 1 });
   raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 60_000 });
   kv = new KvClient(raft, { groupId: 1 });
-}, 120_000);
+});
 
 afterAll(async () => {
   await raft?.close();

@@ -25,4 +25,4 @@ it("recognizes a leader before 0.3.0 by its status", async () => {
     .toBe(true);
   expect(await hasOldLeader(changing({ level: 2 }), addresses)).toBe(false);
   expect(await hasOldLeader(client, addresses)).toBe(false);
-}, 120_000);
+});

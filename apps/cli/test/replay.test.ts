@@ -113,7 +113,7 @@ describe("dt rpc replay", () => {
     expect(missing.stderr).toContain("DT_CLI_FILE: topic calls: recording friday not found");
     expect((await run("--topic", "calls", FILE)).stderr).toContain("DT_CLI_USAGE");
     expect((await run()).stderr).toContain("DT_CLI_USAGE");
-  }, 120_000);
+  });
 
   it("reports equal responses from an identical server", async () => {
     const { code, stdout } = await replay(await serve(upper), "-o", "json");

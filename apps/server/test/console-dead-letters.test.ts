@@ -39,4 +39,4 @@ test("a resent dead letter returns once, and only to the queue that failed", asy
   await topics.create({ name: "compacted", options: { cleanup: "compact" } });
   await producer.send("compacted", { key: "k", value: "c", headers });
   expect(await resend("compacted")).toEqual({ sent: 1 });
-}, 120_000);
+});

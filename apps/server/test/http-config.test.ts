@@ -46,7 +46,7 @@ beforeAll(async () => {
   kv = new KvClient(client, { groupId: 1, session: true });
   acl = new ClusterAcl(client);
   await until("the ACL", () => acl.turn(true).catch(() => null));
-}, 120_000);
+});
 
 afterAll(() => cleanups.disposeAsync());
 

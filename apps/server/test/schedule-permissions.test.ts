@@ -67,7 +67,7 @@ test("looking up jobs needs read, canceling them write, and configuring their qu
     shared: ["canceled", 0, denied, denied],
     foreign: [denied, denied, denied, denied],
   });
-}, 120_000);
+});
 
 test("schedules need permissions on their topic, and a node that is no administrator sends them", async () => {
   const { root, bob } = await start();
@@ -87,4 +87,4 @@ test("schedules need permissions on their topic, and a node that is no administr
   }
   await bob.schedules("own").set("b", options);
   await until("an occurrence", async () => (await bob.schedules("own").list())[0]?.lastMs);
-}, 120_000);
+});

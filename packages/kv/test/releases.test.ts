@@ -43,7 +43,7 @@ beforeAll(async () => {
   kv = new KvClient(cluster.client, { groupId: GROUP_ID });
   // Releases need the same feature level as transactions.
   await whenKnown(() => kv.txn({}));
-}, 60_000);
+});
 
 afterAll(() => cluster?.close());
 

@@ -29,7 +29,7 @@ beforeAll(async () => {
   cluster = await startKvCluster(1);
   kv = new KvClient(cluster.client, { groupId: GROUP_ID });
   await whenKnown(() => kv.txn({}));
-}, 60_000);
+});
 
 afterAll(() => cluster?.close());
 
@@ -183,7 +183,7 @@ it("gives a wave its full time again under a new leader", async () => {
   await three.closeLeader();
   await whenKnown(() => client.txn({}));
   expect(await fleet.step(HOUR_MS + 1)).toMatchObject({ state: "running" });
-}, 120_000);
+});
 
 it("tolerates maxFailures instances, but needs a healthy one", async () => {
   const fleet = new Fleet("tolerant", 20);

@@ -106,7 +106,7 @@ async function withEveryPowerCut(
   }
 }
 
-describe("the first start after a crash of a21dfb20", { timeout: 60_000 }, () => {
+describe("the first start after a crash of a21dfb20", () => {
   test("moves bundled entries into the logs before any is opened, and deletes the bundles", async () => {
     const { disk: running, groups, first, bundle } = await oldNode();
     await store(first.log, first.maker.write(await bundle()));
@@ -289,7 +289,7 @@ describe("corruption in the bundles whose owner is unknown", () => {
   });
 });
 
-describe("a `bundled` file that a21dfb20 left", { timeout: 60_000 }, () => {
+describe("a `bundled` file that a21dfb20 left", () => {
   const FILE = "/data/1/bundled";
 
   /** The file has entries 3 to 8. */

@@ -107,43 +107,39 @@ function numberOf(value: number): Buffer {
   return bytes;
 }
 
-test(
-  "S20 a lagging member and a new member have every retained entry after the other members are gone",
-  { timeout: 120_000 },
-  async () => {
-    const directory = await mkdtemp(join(tmpdir(), "retained-log-"));
-    onTestFinished(() => rm(directory, { recursive: true, force: true }));
-    const nodes = new Nodes(directory, await freePorts(4));
-    onTestFinished(() => nodes.close());
-    await nodes.start(1, 2, 3);
+test("S20 a lagging member and a new member have every retained entry after the other members are gone", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "retained-log-"));
+  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  const nodes = new Nodes(directory, await freePorts(4));
+  onTestFinished(() => nodes.close());
+  await nodes.start(1, 2, 3);
+  await nodes.append(100);
+  const { leaderId } = await nodes.admin.status();
+  const lagging = leaderId === 3 ? 2 : 3;
+  await nodes.kill(lagging);
+  for (let i = 0; i < 5; i++) {
     await nodes.append(100);
-    const { leaderId } = await nodes.admin.status();
-    const lagging = leaderId === 3 ? 2 : 3;
-    await nodes.kill(lagging);
-    for (let i = 0; i < 5; i++) {
-      await nodes.append(100);
-    }
-    const mark = 350;
-    await nodes.retain(mark);
-    // The first index advances once the group needs only the files from a snapshot before the mark.
-    await expect
-      .poll(() => nodes.read(1).then(() => "", codeOf), { timeout: 60_000 })
-      .toBe("DT_RAFT_COMPACTED");
-    await nodes.start(lagging, 4);
-    const voters = [lagging, 4].map((id) => nodes.member(id));
-    // The change is rejected until the lagging member responds again.
-    const change = (): Promise<void> => nodes.admin.changeMembers({ voters, observers: [] });
-    await expect.poll(() => change().then(() => "done", codeOf), { timeout: 60_000 }).toBe("done");
-    for (const id of [1, 2, 3].filter((each) => each !== lagging)) {
-      await nodes.kill(id);
-    }
-    await nodes.append(1);
-    const retained = nodes.texts.slice(mark).filter((text) => text !== undefined);
-    expect(await nodes.read(mark)).toEqual(retained);
-    // The other of the two members has them too.
-    const { leaderId: first } = await nodes.admin.status();
-    const other = first === 4 ? lagging : 4;
-    expect(await nodes.admin.transferLeadership(other)).toBe(other);
-    expect(await nodes.read(mark)).toEqual(retained);
-  },
-);
+  }
+  const mark = 350;
+  await nodes.retain(mark);
+  // The first index advances once the group needs only the files from a snapshot before the mark.
+  await expect
+    .poll(() => nodes.read(1).then(() => "", codeOf), { timeout: 60_000 })
+    .toBe("DT_RAFT_COMPACTED");
+  await nodes.start(lagging, 4);
+  const voters = [lagging, 4].map((id) => nodes.member(id));
+  // The change is rejected until the lagging member responds again.
+  const change = (): Promise<void> => nodes.admin.changeMembers({ voters, observers: [] });
+  await expect.poll(() => change().then(() => "done", codeOf), { timeout: 60_000 }).toBe("done");
+  for (const id of [1, 2, 3].filter((each) => each !== lagging)) {
+    await nodes.kill(id);
+  }
+  await nodes.append(1);
+  const retained = nodes.texts.slice(mark).filter((text) => text !== undefined);
+  expect(await nodes.read(mark)).toEqual(retained);
+  // The other of the two members has them too.
+  const { leaderId: first } = await nodes.admin.status();
+  const other = first === 4 ? lagging : 4;
+  expect(await nodes.admin.transferLeadership(other)).toBe(other);
+  expect(await nodes.read(mark)).toEqual(retained);
+});

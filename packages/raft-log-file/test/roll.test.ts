@@ -53,4 +53,4 @@ test("a crash at any point around a roll loses no acknowledged entry", async () 
     await run(life, disk, model);
     await checkAfterCrash(disk, randomCrash(new SimRandom(moment)), model);
   }
-}, 60_000);
+});

@@ -25,4 +25,4 @@ test("the packed package runs with only its declared dependencies", async () => 
   writeFileSync(join(directory, "program.mjs"), PROGRAM);
   const { stdout, stderr } = await run(process.execPath, [join(directory, "program.mjs")]);
   expect([stdout, stderr]).toEqual(["installed", ""]);
-}, 60_000);
+});

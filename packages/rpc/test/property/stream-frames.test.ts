@@ -94,4 +94,4 @@ test("stream frames in any order and state close no connection and leak nothing"
     expect(echoed).toEqual(mine);
   }
   expect(server.counters.malformedFrames).toBe(0);
-}, 60_000);
+});
