@@ -12,10 +12,12 @@ import type { ByteWriter } from "@dt/codec";
 import { startCluster } from "@dt/server";
 import { listPhotos } from "./kept-albums.ts";
 import { makeHolds } from "./kept-holds.ts";
+import { searchNotes, writeNotes } from "./kept-notes.ts";
 import { makeSeats, STATES } from "./kept-seats.ts";
 import { runDt } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
 import { makeLevel5 } from "./level-5.ts";
+import { makeLevel6 } from "./level-6.ts";
 import { makeServices } from "./make-services.ts";
 import { packDirectory } from "./packed-directory.ts";
 
@@ -42,6 +44,10 @@ try {
   writeFileSync(join(output, "albums.json"), `${JSON.stringify(photos)}\n`);
   writeFileSync(join(output, "albums.gz"), packDirectory(join(scratch, "albums")));
   await makeLevel5(join(scratch, "level-5"), output);
+  await makeLevel6(join(scratch, "level-6"), output);
+  writeNotes(join(scratch, "notes"));
+  await searchNotes(join(scratch, "notes"));
+  writeFileSync(join(output, "notes.gz"), packDirectory(join(scratch, "notes")));
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }
@@ -109,7 +115,7 @@ function makeGroups(): void {
 async function makeRecording(): Promise<void> {
   const file = join(output, "calls.recording");
   rmSync(file, { force: true });
-  const recorder = await TrafficRecorder.create(file);
+  const recorder = await TrafficRecorder.create(file, { recordMetadata: true });
   const writeText = (writer: ByteWriter, text: string): void => writer.utf8(text);
   const readText = (body: Buffer, start: number, end: number): string =>
     body.toString("utf8", start, end);
@@ -121,7 +127,7 @@ async function makeRecording(): Promise<void> {
   const client = new RpcClient({ address });
   await client.connect();
   for (const text of ["one", "two", "three"]) {
-    await client.call(256, 0, 5000, writeText, text, readText);
+    await client.request(256, text, { timeoutMs: 5000, metadata: { text } });
   }
   await client.close();
   await server.close();

@@ -25,12 +25,14 @@ import { membersOf } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
 import { listPhotos } from "./kept-albums.ts";
 import { type Hold, listHolds, serveHolds } from "./kept-holds.ts";
+import { searchNotes } from "./kept-notes.ts";
 import { book, serveSeats, STATES } from "./kept-seats.ts";
 import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
 import { readLevel3, ROUNDS } from "./level-3.ts";
 import { readLevel4 } from "./level-4.ts";
 import { readLevel5 } from "./level-5.ts";
+import { readLevel6 } from "./level-6.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
 
@@ -102,7 +104,7 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   });
 });
 
-describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0", "0.5.0"])(
+describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0", "0.5.0", "0.6.0"])(
   "the services of %s",
   (version) => {
     const stored = (name: string): string => join(RELEASED, version, name);
@@ -174,7 +176,7 @@ describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0", "0.5.0"])(
   },
 );
 
-describe.each(["0.3.0", "b04252e8", "0.4.0", "0.5.0"])(
+describe.each(["0.3.0", "b04252e8", "0.4.0", "0.5.0", "0.6.0"])(
   "the replicated services of %s",
   (version) => {
     async function expectBookings(
@@ -201,7 +203,7 @@ describe.each(["0.3.0", "b04252e8", "0.4.0", "0.5.0"])(
   },
 );
 
-describe.each(["0.4.0", "0.5.0"])("the logged effects of %s", (version) => {
+describe.each(["0.4.0", "0.5.0", "0.6.0"])("the logged effects of %s", (version) => {
   const stored = (name: string): string => join(RELEASED, version, name);
 
   test.each(["kept", "lost"])(
@@ -224,8 +226,8 @@ describe.each(["0.4.0", "0.5.0"])("the logged effects of %s", (version) => {
   );
 });
 
-describe("feature level 5 of 0.5.0", () => {
-  const stored = (name: string): string => join(RELEASED, "0.5.0", name);
+describe.each(["0.5.0", "0.6.0"])("feature level 5 of %s", (version) => {
+  const stored = (name: string): string => join(RELEASED, version, name);
   const expected = (name: string): object => JSON.parse(readFileSync(stored(name), "utf8"));
 
   test.each(["logs", "snapshots"])("a recovered node opens from its %s", async (source) => {
@@ -237,6 +239,29 @@ describe("feature level 5 of 0.5.0", () => {
     const directory = await unpacked(stored("albums.gz"));
     rmSync(join(directory, "2", "state"), { recursive: true });
     expect(await listPhotos(directory)).toEqual(expected("albums.json"));
+  });
+});
+
+describe("feature level 6 of 0.6.0", () => {
+  const stored = (name: string): string => join(RELEASED, "0.6.0", name);
+
+  test.each(["logs", "snapshots"])("a recovered node opens from its %s", async (source) => {
+    const cluster = await startPacked(stored(`level-6-${source}.gz`));
+    expect(await readLevel6(cluster)).toMatchObject(
+      JSON.parse(readFileSync(stored("level-6.json"), "utf8")),
+    );
+  });
+
+  test("a lost database is rebuilt from an import, without its file", async () => {
+    const directory = await unpacked(stored("notes.gz"));
+    rmSync(join(directory, "2", "state"), { recursive: true });
+    expect(await searchNotes(directory)).toEqual([{ name: "fruit" }]);
+  });
+
+  test("a recording has its metadata", async () => {
+    const reader = await RecordingReader.open(stored("calls.recording"));
+    onTestFinished(() => reader.close());
+    expect(await reader.next()).toMatchObject({ metadata: { text: "one" } });
   });
 });
 
