@@ -1,10 +1,11 @@
 import { globSync } from "node:fs";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { expect, test } from "vitest";
 import { commandSections } from "../src/references/commands.ts";
 import { checkCodes, errorRows } from "../src/references/errors.ts";
 import { table } from "../src/references/markdown.ts";
 import { metricRow } from "../src/references/metrics.ts";
+import { type OptionSection, sectionText } from "../src/references/options.ts";
 import { settingTables } from "../src/references/settings.ts";
 import { docComment, importBuilt, readSource, ROOT } from "../src/references/source.ts";
 
@@ -65,6 +66,38 @@ test("shows a command's mandatory options, defaults and notes", () => {
   expect(text).toContain('| `--wait <ms>` | time limit (default: "5") |');
   expect(text).toContain("Stop it first.");
   expect(text).not.toContain("connection options");
+});
+
+test("names the connection options once if all subcommands take them", () => {
+  const kv = new Command("kv").description("keys");
+  const output = new Option("--output <format>", "output format")
+    .choices(["raw", "json"])
+    .default("raw");
+  kv.command("get").description("read").option("--user", "login").addOption(output);
+  const text = (): string => commandSections(kv, [["`--user`", "login"]]).join("\n");
+  expect(text()).toContain("| `--output <format>` | `raw` (default), `json` |");
+  expect(text().match(/.*(?= the \[connection)/u)?.[0]).toBe("All these commands take");
+  expect(text()).not.toContain("It also takes");
+  kv.command("local").description("needs no node");
+  expect(text()).toContain("It also takes");
+  expect(text()).not.toContain("All these commands");
+});
+
+test("lists an inherited option, and links to its description", () => {
+  const description = "The time limit of a call in milliseconds, including retries.";
+  const section = (workspace: string, name: string, isInherited: boolean): OptionSection => ({
+    workspace,
+    name,
+    comment: "",
+    rows: [{ name: "timeoutMs", type: "number", isOptional: true, isInherited, description }],
+  });
+  const put = section("kv", "PutOptions", true);
+  const call = section("rpc", "CallOptions", false);
+  expect(sectionText(put, [put, call])).toContain(
+    "| `timeoutMs` | `number` | See [`CallOptions`](rpc.md#calloptions). |",
+  );
+  expect(sectionText(call, [put, call])).toContain(description);
+  expect(sectionText(put, [put])).toContain(description);
 });
 
 test("keeps a cell with a line break or a bar in its row", () => {

@@ -20,7 +20,7 @@ export const REQUEST = "DT_SERVICE_REQUEST";
 export const SQL = "DT_SERVICE_SQL";
 /** The input has no key, or belongs to another shard, or `--group` of `dt service` is not the group of shard 0. */
 export const SHARD = "DT_SERVICE_SHARD";
-/** The statements and values of one write, or of a migration below feature level 5, exceed 64 MiB. Nothing has changed. */
+/** The statements and values of one write exceed 64 MiB. Nothing has changed. */
 export const TOO_LARGE = "DT_SERVICE_TOO_LARGE";
 /** The replica cannot use its database now, or the node is not ready. */
 export const UNAVAILABLE = "DT_SERVICE_UNAVAILABLE";

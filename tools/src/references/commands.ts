@@ -3,7 +3,7 @@ import { exitCodes } from "./exit-codes.ts";
 import { capitalize, code, codeBlock, described, page, table } from "./markdown.ts";
 import { importBuilt } from "./source.ts";
 
-const HEADINGS = ["Argument or option", "Meaning"];
+const HEADINGS = ["Argument", "Meaning"];
 const EMPTY_DEFAULT = / \(default: (?:false|\[\]|\{\}|"")\)$/u;
 const help = new Help();
 
@@ -41,8 +41,15 @@ export async function commandsPage(): Promise<string> {
   ]);
 }
 
-/** Describes a command and its subcommands. A link replaces the rows in `connecting`. */
-export function commandSections(command: Command, connecting: readonly string[][]): string[] {
+/**
+ * Describes a command and its subcommands. A link replaces the rows in `connecting`.
+ * `isLinked` says that a parent's section has that link for all its commands.
+ */
+export function commandSections(
+  command: Command,
+  connecting: readonly string[][],
+  isLinked = false,
+): string[] {
   const path = pathOf(command);
   const options = command.options.filter(({ hidden }) => !hidden);
   const rows = [
@@ -53,22 +60,41 @@ export function commandSections(command: Command, connecting: readonly string[][
     ...options.map(optionRow),
   ];
   const own = rows.filter((row) => !connecting.some((each) => each.join() === row.join()));
-  const connects = rows.length - own.length === connecting.length;
+  const connects = takesAll(command, connecting);
+  const subject = subcommandsOf(command).length === 0 ? "It also takes" : "All these commands take";
   const required = options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags);
   return [
     `${path.split(" ").length > 2 ? "###" : "##"} ${path}`,
     `${capitalize(described(path, command.description()))}.`,
     subcommandTable(command) || codeBlock([path, ...required, command.usage()].join(" ")),
     table(HEADINGS, connects ? own : rows),
-    connects ? "It also takes the [connection options](#connecting)." : "",
+    connects && !isLinked ? `${subject} the [connection options](#connecting).` : "",
     ...notesOf(command),
-    ...subcommandsOf(command).flatMap((child) => commandSections(child, connecting)),
+    ...subcommandsOf(command).flatMap((child) => commandSections(child, connecting, connects)),
   ];
 }
 
+/** Whether the command, or each of its subcommands, has all the options in `rows`. */
+function takesAll(command: Command, rows: readonly string[][]): boolean {
+  const children = subcommandsOf(command);
+  const own = new Set(help.visibleOptions(command).map((option) => optionRow(option).join()));
+  return children.length > 0
+    ? children.every((child) => takesAll(child, rows))
+    : rows.every((row) => own.has(row.join()));
+}
+
 function optionRow(option: Option): string[] {
-  described(option.flags, option.description);
-  return [code(option.flags), help.optionDescription(option).replace(EMPTY_DEFAULT, "")];
+  const description = described(option.flags, option.description);
+  const { argChoices = [] } = option;
+  if (!argChoices.some((choice) => choice === option.defaultValue)) {
+    return [code(option.flags), help.optionDescription(option).replace(EMPTY_DEFAULT, "")];
+  }
+  const choices = argChoices
+    .map((choice) => `${code(choice)}${choice === option.defaultValue ? " (default)" : ""}`)
+    .join(", ");
+  // "output format" adds nothing to `--output <format>`.
+  const isObvious = description.split(" ").every((word) => option.flags.includes(word));
+  return [code(option.flags), isObvious ? choices : `${description}: ${choices}`];
 }
 
 function link(path: string): string {

@@ -33,7 +33,7 @@ export function registerAuditCommand(program: Command, context: CliContext): voi
         "Recorded after the action: `trim`, `queue`, `delete-jobs`, `schedule`, `delete-offsets`, `drain`, " +
           "`take-over` and `backup`. A node that fails at that moment loses the record. Each node records 10 per " +
           "login, action and target in 10 minutes. The record of a removed dead job has the dead-letter topic as its " +
-          "target. Clients and leaders of 0.3.0 remove dead jobs without a record.",
+          "target.",
         "`reveal` is recorded when `--reveal` or the console shows secrets, or `dt config` prints them to a script " +
           "with a warning.",
         "Not recorded: reads, drafts, keys outside `config/`, messages, new and retried jobs, committed offsets, " +

@@ -70,7 +70,7 @@ const RESPONSE_MS = 2000;
 const PAUSE_MS = 100;
 /** A restarted node becomes reachable within this time. */
 const RETURN_MS = 6000;
-/** The error code from versions that have only the config group. */
+// The error code from versions that have only the config group.
 const NO_METADATA = "DT_RPC_UNKNOWN_COMMAND";
 const NOTHING_LISTED: Listed = { groups: [], withoutWitness: new Set(), wantedReplicas: new Map() };
 /** The errors of `status` while the config group has no leader. */

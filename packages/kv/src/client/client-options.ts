@@ -24,7 +24,7 @@ export interface KvClientOptions {
    *   full disk, fails all of them. Their values are copied at the call.
    * - Permissions and quotas apply to each put. Interceptors, call metrics, and limits on calls and entries
    *   count the request once.
-   * - The group needs feature level 1 and a `maxEntryBytes` of at least 100 KiB. If you lower that limit
+   * - The group needs a `maxEntryBytes` of at least 100 KiB. If you lower that limit
    *   later, an oversized request fails with DT_RAFT_ENTRY_TOO_LARGE, and the client stops joining.
    * - Puts are sent singly while calls wait for a leader or for capacity, and while 50,000 joined puts are
    *   in flight.

@@ -41,7 +41,7 @@ export type StoredScheduleOptions = Pick<ScheduleTiming, "name" | "cron"> & {
 
 /** Options of `StoredSchedules.set` for an interval. */
 export interface IntervalScheduleOptions extends Omit<StoredScheduleOptions, "cron"> {
-  /** An interval of whole seconds, in milliseconds. The occurrences are its multiples since the epoch. It requires feature level 4. */
+  /** An interval of whole seconds, in milliseconds. The occurrences are its multiples since the epoch. */
   readonly everyMs: number;
 }
 

@@ -50,7 +50,7 @@ export interface QueueSettings {
   readonly resultRetentionMs: number;
   /**
    * How long `getAny` and `listAny` show a job after it has finished. Its result is kept at least as long. A partition keeps
-   * about 200,000 finished jobs of a queue, and only while the topic has their messages. It requires feature level 4.
+   * about 200,000 finished jobs of a queue, and only while the topic has their messages.
    * Default: none are kept, as with null.
    *
    * `listAny` returns them newest first, and their `dueMs` is the time at which they ended. A removed job counts as

@@ -23,7 +23,7 @@ export interface ScheduleTiming {
   readonly missed: (typeof MISSED_POLICIES)[number];
   /**
    * With `skip`, a work queue ignores an occurrence while the previous one is unfinished. All occurrences then have the
-   * unique id `schedule:NAME`. Consumers still receive each one. It requires feature level 4. Default `allow`.
+   * unique id `schedule:NAME`. Consumers still receive each one. Default `allow`.
    */
   readonly overlap?: "allow" | "skip" | undefined;
 }

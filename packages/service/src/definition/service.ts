@@ -188,8 +188,8 @@ export interface ReplicatedOptions<State, M extends Methods> {
   /**
    * Keeps a replica running and leading although it differs from the others. It only logs the difference, so acknowledged writes
    * may be lost. Set it to start a service whose replicas have stopped with DT_SERVICE_DIVERGED, and undo that afterwards.
-   * Default: false with `database` or if any write has a `version`. Other services have a default between true and false, which
-   * the section "Divergence" of the service reference describes.
+   * Default: false with `database` or if any write has a `version`. Otherwise, without this option, a replica with a different result
+   * usually logs an error and continues.
    */
   readonly ignoreDivergence?: boolean | undefined;
 }

@@ -28,8 +28,7 @@ export interface QueueJobOptions extends AttemptOptions {
    * an hour.
    *
    * `debounce` is like `replace`, but adds the job if the existing one is running. It starts when that attempt
-   * has ended or its lease has expired, and replaces its retry. A dead version cannot be retried once a later one was sent. This requires
-   * feature level 4.
+   * has ended or its lease has expired, and replaces its retry. A dead version cannot be retried once a later one was sent.
    */
   readonly unique?: "ignore" | "replace" | "debounce" | undefined;
   /** Stores the job's result or failure for `result`. The header is `dt-keep-result`. Default false. */

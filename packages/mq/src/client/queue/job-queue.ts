@@ -49,7 +49,7 @@ import type { ResultPolls } from "./result-polls.ts";
 
 /** Options of a queue handle. */
 export interface QueueOptions {
-  /** The topic with the queue's dead jobs. Default: the one that its workers use, which the cluster records from feature level 3. */
+  /** The topic with the queue's dead jobs. Default: the one that its workers use. */
   readonly deadLetterTopic?: string | undefined;
 }
 
@@ -321,7 +321,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /**
    * Like `remove`, but also for a running job. Its `job.signal` aborts in the process of its worker, and it is not retried. It stays
-   * `running` until its handler has ended. Resolves with false if the job is finished, or its dead letter is being written. It requires feature level 4.
+   * `running` until its handler has ended. Resolves with false if the job is finished, or its dead letter is being written.
    */
   async cancel(job: JobRef | string): Promise<boolean> {
     checker.check({ job }, typeof job === "string" ? { job: JOB_ID } : REF);

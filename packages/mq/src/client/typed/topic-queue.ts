@@ -21,7 +21,7 @@ import { TopicWorker } from "./readers.ts";
 import type { TypedSender } from "./typed-sender.ts";
 import type { ValueFormat } from "./value-format.ts";
 
-/** Options of `TopicQueue.send`. `priority`, `unique` and `keepResult` require feature level 3, and create the queue. */
+/** Options of `TopicQueue.send`. `priority`, `unique` and `keepResult` create the queue. */
 export interface QueueSendOptions extends Omit<Message, "value">, JobOptions, QueueJobOptions {}
 
 /** A job of a typed queue. */

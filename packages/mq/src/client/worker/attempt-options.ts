@@ -6,7 +6,7 @@ import type { ReceivedMessage } from "../consumer/received-message.ts";
 /** The maximum delay of a timer. */
 export const MAX_TIMER_MS = 0x7fff_ffff;
 
-/** The options of one job that replace those of its worker. Workers of version 0.3.0 ignore them. The header is `dt-attempts`. */
+/** The options of one job that replace those of its worker. The header is `dt-attempts`. */
 export interface AttemptOptions {
   /** The number of attempts. The job then moves to the worker's `deadLetterTopic`, or is discarded if there is none. */
   readonly maxTries?: number | undefined;

@@ -13,7 +13,7 @@ import { reasonOf } from "./failure-reason.ts";
 export interface WorkerCloseOptions {
   /**
    * After this time, the running jobs are aborted and returned to the queue. They have not failed, and use
-   * no attempt from feature level 3 on. The worker then waits at most one second for the cluster. Default:
+   * no attempt. The worker then waits at most one second for the cluster. Default:
    * no limit.
    */
   readonly timeoutMs?: number | undefined;
@@ -53,7 +53,7 @@ export interface WorkerOptions {
    * How often a job is redelivered after its lease has expired, as when its worker dies. These deliveries use no attempt, so
    * even a job with `maxTries: 1` can start again. One more expired lease fails the job, unless it is retried indefinitely.
    * With 4 or more, a job that crashes its workers does not fail the jobs beside it. Set it on all workers of a queue.
-   * Default: none, so each expired lease uses an attempt, as it does with servers up to version 0.5.0.
+   * Default: none, so each expired lease uses an attempt.
    */
   readonly maxStalls?: number | undefined;
   /**
