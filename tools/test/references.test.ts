@@ -83,6 +83,19 @@ test("names the connection options once if all subcommands take them", () => {
   expect(text()).not.toContain("All these commands");
 });
 
+test("lists a repeated flag, and links to its description", () => {
+  const kv = new Command("kv").description("keys");
+  const description = "retry a write whose response is lost, and return its original result";
+  for (const name of ["put", "del"]) {
+    kv.command(name).description("write").option("--once", description);
+  }
+  expect(
+    commandSections(kv, [])
+      .join("\n")
+      .match(/(?<=`--once` \| ).*(?= \|)/gu),
+  ).toEqual([description, "see [`put`](#kv-put)"]);
+});
+
 test("lists an inherited option, and links to its description", () => {
   const description = "The time limit of a call in milliseconds, including retries.";
   const section = (workspace: string, name: string, isInherited: boolean): OptionSection => ({

@@ -5,6 +5,8 @@ import { importBuilt } from "./source.ts";
 
 const HEADINGS = ["Argument", "Meaning"];
 const EMPTY_DEFAULT = / \(default: (?:false|\[\]|\{\}|"")\)$/u;
+/** A shorter description is repeated, because a link would be no quicker to read. */
+const MIN_LINKED_LENGTH = 55;
 const help = new Help();
 
 export async function commandsPage(): Promise<string> {
@@ -43,12 +45,13 @@ export async function commandsPage(): Promise<string> {
 
 /**
  * Describes a command and its subcommands. A link replaces the rows in `connecting`.
- * `isLinked` says that a parent's section has that link for all its commands.
+ * `isLinked` says that a parent's section has that link for all its commands. `firstUses` has the first command of each row so far.
  */
 export function commandSections(
   command: Command,
   connecting: readonly string[][],
   isLinked = false,
+  firstUses = new Map<string, Command>(),
 ): string[] {
   const path = pathOf(command);
   const options = command.options.filter(({ hidden }) => !hidden);
@@ -63,15 +66,31 @@ export function commandSections(
   const connects = takesAll(command, connecting);
   const subject = subcommandsOf(command).length === 0 ? "It also takes" : "All these commands take";
   const required = options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags);
+  const usage = [...required, command.usage()].join(" ");
   return [
     `${path.split(" ").length > 2 ? "###" : "##"} ${path}`,
     `${capitalize(described(path, command.description()))}.`,
-    subcommandTable(command) || codeBlock([path, ...required, command.usage()].join(" ")),
-    table(HEADINGS, connects ? own : rows),
+    subcommandTable(command) || (usage === "[options]" ? "" : codeBlock(`${path} ${usage}`)),
+    table(
+      HEADINGS,
+      (connects ? own : rows).map((row) => linkRepeated(row, command, firstUses)),
+    ),
     connects && !isLinked ? `${subject} the [connection options](#connecting).` : "",
     ...notesOf(command),
-    ...subcommandsOf(command).flatMap((child) => commandSections(child, connecting, connects)),
+    ...subcommandsOf(command).flatMap((child) =>
+      commandSections(child, connecting, connects, firstUses),
+    ),
   ];
+}
+
+/** Replaces a long description that an earlier command has with a link to that command. */
+function linkRepeated(row: string[], command: Command, firstUses: Map<string, Command>): string[] {
+  const [name = "", description = ""] = row;
+  const first = firstUses.get(row.join()) ?? command;
+  firstUses.set(row.join(), first);
+  return first === command || description.length < MIN_LINKED_LENGTH
+    ? row
+    : [name, `see ${link(pathOf(first), first.name())}`];
 }
 
 /** Whether the command, or each of its subcommands, has all the options in `rows`. */
@@ -97,8 +116,8 @@ function optionRow(option: Option): string[] {
   return [code(option.flags), isObvious ? choices : `${description}: ${choices}`];
 }
 
-function link(path: string): string {
-  return `[${code(path)}](#${path.replaceAll(" ", "-")})`;
+function link(path: string, text = path): string {
+  return `[${code(text)}](#${path.replaceAll(" ", "-")})`;
 }
 
 function subcommandTable(command: Command, format = link): string {

@@ -18,12 +18,12 @@ import { decodeMetadata, type Metadata } from "../wire/metadata.ts";
  *                 2  command
  *                 4  group id, 0 for none
  *                 4  connection number within the recording, from 1
- *                 4  seq
+ *                 4  seq, 0 for a one-way message
  *                 4  request: remaining microseconds, 0 for no deadline; response: status
  *                 8  microseconds since the start
  *                 2  response or request with metadata: length of the next field
  *                 n  error code, or metadata as JSON
- *                 n  body
+ *                 n  body, empty for an error response
  */
 
 const MAGIC = "DTRECORD";
