@@ -307,31 +307,31 @@ importers:
   apps/bench:
     dependencies:
       '@dt/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/cluster
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/codec
       '@dt/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/kv
       '@dt/mq':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/mq
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/raft
       '@dt/raft-log-file':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/raft-log-file
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/rpc
       '@dt/server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../server
       '@dt/service':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/service
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -377,34 +377,34 @@ importers:
   apps/cli:
     dependencies:
       '@dt/bench':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../bench
       '@dt/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/cluster
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/codec
       '@dt/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/kv
       '@dt/mq':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/mq
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/raft
       '@dt/raft-log-file':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/raft-log-file
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/rpc
       '@dt/server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../server
       '@dt/service':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/service
       cli-progress:
         specifier: 'catalog:'
@@ -451,7 +451,7 @@ importers:
         version: 4.6.7
     optionalDependencies:
       '@dt/console':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../console
 
   apps/console:
@@ -499,34 +499,34 @@ importers:
   apps/server:
     dependencies:
       '@dt/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/cluster
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/codec
       '@dt/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/kv
       '@dt/kv-etcd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/kv-etcd
       '@dt/mq':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/mq
       '@dt/mq-kafka':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/mq-kafka
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/raft
       '@dt/raft-log-file':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/raft-log-file
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/rpc
       '@dt/service':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/service
       dot-properties:
         specifier: 'catalog:'
@@ -585,25 +585,25 @@ importers:
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
     optionalDependencies:
       '@dt/console':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../console
 
   packages/cluster:
     dependencies:
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
       '@dt/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@dt/raft-log-file':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft-log-file
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc
       zod:
         specifier: 'catalog:'
@@ -662,13 +662,13 @@ importers:
   packages/kv:
     dependencies:
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc
       ajv:
         specifier: 'catalog:'
@@ -690,20 +690,20 @@ importers:
   packages/kv-etcd:
     dependencies:
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
       '@dt/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
     devDependencies:
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@dt/test-kit':
         specifier: workspace:*
@@ -724,19 +724,19 @@ importers:
   packages/mq:
     dependencies:
       '@dt/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../cluster
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
       '@dt/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc
       croner:
         specifier: 'catalog:'
@@ -761,20 +761,20 @@ importers:
   packages/mq-kafka:
     dependencies:
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
       '@dt/mq':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../mq
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc
     devDependencies:
       '@dt/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../cluster
       '@dt/test-kit':
         specifier: workspace:*
@@ -798,13 +798,13 @@ importers:
   packages/raft:
     dependencies:
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
       '@dt/fiber':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../fiber
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc
     devDependencies:
       '@dt/test-kit':
@@ -826,10 +826,10 @@ importers:
   packages/raft-log-file:
     dependencies:
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
     devDependencies:
       '@dt/test-kit':
@@ -848,7 +848,7 @@ importers:
   packages/rpc:
     dependencies:
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
     devDependencies:
       '@dt/test-kit':
@@ -873,16 +873,16 @@ importers:
   packages/service:
     dependencies:
       '@dt/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../cluster
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../codec
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc
     devDependencies:
       '@dt/test-kit':
@@ -914,35 +914,35 @@ importers:
   tools:
     dependencies:
       '@dt/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../packages/raft
     devDependencies:
       '@dt/cli':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../apps/cli
       '@dt/cluster':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../packages/cluster
       '@dt/codec':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../packages/codec
       '@dt/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../packages/kv
       '@dt/mq':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../packages/mq
       '@dt/raft-log-file':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../packages/raft-log-file
       '@dt/rpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../packages/rpc
       '@dt/server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../apps/server
       '@dt/service':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../packages/service
       '@dt/test-kit':
         specifier: workspace:*

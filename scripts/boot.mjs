@@ -51,6 +51,7 @@ const commands = {
     step("simulate", "node", "tools/dist/src/cluster-sim/main.js", ...args),
   ],
   release: () => [build, step("release", "node", "scripts/release/main.mjs")],
+  "release:publish": (args) => [step("publish", "node", "scripts/release/publish.mjs", ...args)],
   vendor: (args) => [build, step("vendor", "node", "scripts/vendor.mjs", ...args)],
   // Arguments go to turbo: more tasks, or a filter. The layer check needs @dt/tools with any filter.
   check: (args) => [

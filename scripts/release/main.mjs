@@ -1,4 +1,5 @@
-// Writes the release artifacts and their checksums to release/. It reads the build and never changes it.
+// Writes the release artifacts and their checksums to release/, or to a new directory that the argument names.
+// It reads the build and never changes it.
 import { hash } from "node:crypto";
 import {
   cpSync,
@@ -10,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { readManifest, root } from "../workspaces.mjs";
 import { archive } from "./archive.mjs";
 import { LIBRARIES, packLibrary } from "./libraries.mjs";
@@ -18,11 +19,14 @@ import { stagePackage } from "./package.mjs";
 import { stageServer } from "./server.mjs";
 
 const { version } = readManifest(root);
-const output = join(root, "release");
+const [newDirectory] = process.argv.slice(2);
+const output = resolve(newDirectory ?? join(root, "release"));
 const scratch = mkdtempSync(join(tmpdir(), "dt-release-"));
 
 try {
-  rmSync(output, { recursive: true, force: true });
+  if (newDirectory === undefined) {
+    rmSync(output, { recursive: true, force: true });
+  }
   mkdirSync(output);
 
   stagePackage(join(scratch, "package"));
@@ -54,5 +58,5 @@ function writeChecksums() {
     (name) => `${hash("sha256", readFileSync(join(output, name)))}  ${name}\n`,
   );
   writeFileSync(join(output, "SHA256SUMS"), lines.join(""));
-  console.log([...names, "SHA256SUMS"].map((name) => `release/${name}`).join("\n"));
+  console.log([...names, "SHA256SUMS"].map((name) => relative(".", join(output, name))).join("\n"));
 }

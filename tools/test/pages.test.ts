@@ -75,7 +75,7 @@ test("no page, example or hint leads to the unrelated dt on npm", () => {
     ],
     {
       cwd: root,
-      exclude: ["**/node_modules", "**/dist", "**/*.webp", "tools/src/released-tests"],
+      exclude: ["**/node_modules", "**/dist", "**/*.webp"],
       withFileTypes: true,
     },
   ).flatMap((entry) => (entry.isFile() ? [join(entry.parentPath, entry.name)] : []));

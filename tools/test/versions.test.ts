@@ -24,3 +24,26 @@ test("dt --version prints the version of an install from git, which no earlier r
   expect(printed).toBe(versionOf("."));
   expect(printed).not.toBe("0.1.0");
 });
+
+function readAll(pattern: string): string[] {
+  return globSync(pattern, { cwd: root }).map((file) => readFileSync(join(root, file), "utf8"));
+}
+
+test("packages require exact versions of their siblings, whose internals they import", () => {
+  const ranges = readAll("{apps,packages}/*/package.json")
+    .join("")
+    .match(/(?<="@dt\/[\w-]+": ")[^"]+/gu);
+  expect(new Set(ranges)).toEqual(new Set(["workspace:*"]));
+});
+
+test("no changelog entry appears twice", () => {
+  const entries = readAll("{apps,packages}/*/CHANGELOG.md").flatMap(
+    (text) => text.match(/^- (?!Released with ).*/gmu) ?? [],
+  );
+  expect(entries.filter((entry, at) => entries.indexOf(entry) !== at)).toEqual([]);
+});
+
+test("a changeset with a text names one package, because each would get a copy", () => {
+  const copied = /^---\n(?:.+: \w+\n){2,}---\s+\S/u;
+  expect(readAll(".changeset/*.md").filter((text) => copied.test(text))).toEqual([]);
+});

@@ -14,6 +14,13 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: "it allows no further capability in the handshake",
   })),
   {
+    releases: ["a21dfb20", "2cc2ba62", "b04252e8", "cddabb38", "715ebb5a"],
+    file: "apps/cli/test/dev.test.ts",
+    tests: ["suggests three commands that work"],
+    kind: "corrected",
+    reason: "the hints used npx, which downloads an unrelated package outside a project",
+  },
+  {
     releases: ["715ebb5a"],
     file: "apps/cli/test/health.test.ts",
     tests: ["commands name the cause when all addresses have changed"],
