@@ -72,7 +72,7 @@ test("the manifests match the Kubernetes schema", () => {
 test("actionlint accepts the hosted workflows", needsPrograms("actionlint"), () => {
   const result = spawnSync(
     "actionlint",
-    [".github/workflows/ci.yaml", ".github/workflows/simulation.yaml"],
+    ["ci", "simulation", "release"].map((name) => `.github/workflows/${name}.yaml`),
     {
       cwd: ROOT,
       encoding: "utf8",
