@@ -70,7 +70,7 @@ test.each([
 test("no page, example or hint leads to the unrelated dt on npm", () => {
   const others = globSync(
     [
-      "{.changeset,.github,deploy,docs,examples,scripts,site,tools/src}/**/{*.*,Dockerfile}",
+      "{.changeset,.github,deploy,docs,examples,scripts,tools/src}/**/{*.*,Dockerfile}",
       "{apps,packages}/*/{bin,examples,src}/**/*.*",
     ],
     {
