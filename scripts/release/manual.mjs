@@ -61,7 +61,7 @@ export function stageLibraryManual(directory, name) {
   for (const page of [`${home}README.md`, `${home}CHANGELOG.md`, ...manual]) {
     const file = packedPath(page);
     const original = readFileSync(file, "utf8");
-    const needsCommand = /^ *`?dt \w|start `dt /mu.test(original);
+    const needsCommand = original.includes("node_modules/.bin:$PATH");
     const text = original.replaceAll(LINK, (link, label, href) => {
       if (href === undefined) {
         // Only the `dt` package has the command.
