@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "commander";
+import { positiveInteger } from "./arguments.ts";
 
 const UNITS_MS: Readonly<Record<string, number>> = {
   ms: 1,
@@ -24,6 +25,11 @@ export function parseTime(text: string): number | null {
 /** Like `parseTime`, but rejects `none`. */
 export function parsePause(text: string): number {
   return given(parseTime(text), "Expected a duration such as 500ms or 10s.");
+}
+
+/** Like `parsePause`, but a number without a unit is in milliseconds. */
+export function parseTimeout(text: string): number {
+  return Number.isNaN(Number(text)) ? parsePause(text) : positiveInteger(text);
 }
 
 /** Parses `1000000`, `64MiB` or `10GiB`. Returns null for `none`. */

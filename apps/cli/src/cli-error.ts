@@ -16,10 +16,14 @@ export type CliFault =
    */
   | { readonly code: "DT_CLI_ENDPOINTS"; readonly from: string; readonly text: string }
   /**
-   * The key does not exist.
-   * Remedy: Check `dt kv list`.
+   * The key or namespace does not exist.
+   * Remedy: Check `dt kv list` or `dt config list`.
    */
-  | { readonly code: "DT_CLI_NOT_FOUND"; readonly key: string }
+  | {
+      readonly code: "DT_CLI_NOT_FOUND";
+      readonly key: string;
+      readonly kind?: "namespace" | "setting";
+    }
   /**
    * The queue, job or schedule does not exist, or the job cannot be canceled.
    * Remedy: Check `dt mq queue list`.

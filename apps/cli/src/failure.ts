@@ -12,6 +12,7 @@ import { CliError, usageError, type CliFault } from "./cli-error.ts";
 import { CallFailure } from "./client/call-failure.ts";
 import type { ClusterView } from "./client/cluster-view.ts";
 import { CliExit } from "./exit-code.ts";
+import { trimKey } from "./kv/trim-key.ts";
 
 /** The exit code and message of a failed command. */
 export interface Failure {
@@ -52,7 +53,7 @@ export function describeFailure(
     return { exitCode, text: join(error.message, data) };
   }
   if (error instanceof CliError) {
-    const hint = (error.code === "DT_CLI_ROLLOUT" ? advice : null) ?? ADVICE[error.code];
+    const hint = (error.code === "DT_CLI_ROLLOUT" ? advice : null) ?? adviceOnCli(error.fault);
     return { exitCode: exitOfCli(error.fault), text: join(error.message, hint) };
   }
   if (error instanceof InvalidArgumentError) {
@@ -181,6 +182,12 @@ function exitOfCall(error: unknown, code: string, isRead: boolean): CliExit {
     : CliExit.failed;
 }
 
+function adviceOnCli(fault: CliFault): string | undefined {
+  return fault.code === "DT_CLI_NOT_FOUND"
+    ? NOT_FOUND_ADVICE[fault.kind ?? (trimKey(fault.key) === "" ? "root" : "key")]
+    : ADVICE[fault.code];
+}
+
 function exitOfCli(fault: CliFault): CliExit {
   switch (fault.code) {
     case "DT_CLI_USAGE":
@@ -232,6 +239,12 @@ const UNKNOWN_KEY_ADVICE =
 /** The config group has a leader, but the called group does not. */
 const UNAVAILABLE_ADVICE = "see which groups are unavailable, and why: dt cluster groups";
 const ADVICE_OF_CALLS = "check the cluster: dt cluster status";
+const NOT_FOUND_ADVICE = {
+  root: "store a value: dt kv put KEY VALUE",
+  key: "list the keys: dt kv list",
+  namespace: "list the namespaces: dt config list",
+  setting: "list the settings: dt config get NAMESPACE",
+} as const;
 
 /** Hints by error code. */
 const ADVICE: Readonly<Record<string, string>> = {
@@ -269,7 +282,6 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_MQ_TOPIC_UNKNOWN:
     "list the topics with dt mq topic list, or create it with dt mq topic create",
   DT_MQ_TOPIC_EXISTS: "inspect it with dt mq topic describe, or change it with dt mq topic alter",
-  DT_CLI_NOT_FOUND: "list the keys: dt kv list",
   DT_CLI_NO_JOB: "list the queues: dt mq queue list TOPIC; stop a running job: dt mq job abort",
   DT_CLI_IS_DIRECTORY: "list it with dt kv list KEY",
   DT_CLI_COMPARE_FAILED: "read the current value, then retry: dt kv get -o json KEY",

@@ -152,7 +152,13 @@ export type RpcFault =
    * The peer violated the protocol; see `violation`.
    * Remedy: Check what listens at the address.
    */
-  | { readonly code: "DT_RPC_PROTOCOL"; readonly violation: string; readonly fact: string }
+  | {
+      readonly code: "DT_RPC_PROTOCOL";
+      readonly violation: string;
+      readonly fact: string;
+      /** The peer sent an HTTP response instead of a handshake. */
+      readonly isHttp?: boolean;
+    }
   /**
    * One of your listeners threw, and the connection was closed.
    * Remedy: Fix the `cause`.

@@ -71,6 +71,7 @@ export function commandSections(
     `${path.split(" ").length > 2 ? "###" : "##"} ${path}`,
     `${capitalize(described(path, command.description()))}.`,
     subcommandTable(command) || (usage === "[options]" ? "" : codeBlock(`${path} ${usage}`)),
+    ...command.aliases().map((alias) => `Alias: ${code(alias)}.`),
     table(
       HEADINGS,
       (connects ? own : rows).map((row) => linkRepeated(row, command, firstUses)),

@@ -4,6 +4,7 @@ import { RaftClient } from "@dt/raft";
 import type { Decode, Encode } from "@dt/rpc";
 import type { Store } from "@dt/server/internal";
 import type { Command } from "commander";
+import { parseTimeout } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
 import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
 import { adviceOn, isCallError } from "../failure.ts";
@@ -11,9 +12,8 @@ import { CallFailure } from "./call-failure.ts";
 import { adviceOnAddresses } from "./cluster-view.ts";
 import { ConnectionProbe } from "./connection-probe.ts";
 import { RenewedSecurity } from "./renewed-security.ts";
-import { withSecurityOptions, type SecurityFlags } from "./security-options.ts";
+import { CONNECTION_OPTIONS, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
 import { openStore, openTree, type Open } from "./open-store.ts";
-import { positiveInteger } from "../arguments.ts";
 
 export interface ConnectOptions extends SecurityFlags {
   readonly endpoints?: string;
@@ -43,15 +43,16 @@ const CLOSE_TIMEOUT_MS = 250;
 /** Adds the options of every command that talks to a cluster. */
 export function withConnectOptions(command: Command): Command {
   command
+    .optionsGroup(CONNECTION_OPTIONS)
     .option(
       "--endpoints <addresses>",
       "host:port or [IPv6]:port of some nodes, separated by commas (or DT_ENDPOINTS); default: the dt dev " +
         "cluster in ./.dt-data, or else ports 7001 to 7003 on 127.0.0.1",
     )
     .option(
-      "--timeout <ms>",
-      "timeout in milliseconds; for import, export and list, the longest wait for a response",
-      positiveInteger,
+      "--timeout <time>",
+      "timeout, such as 5s, or in milliseconds; for import, export and list, the longest wait for a response",
+      parseTimeout,
       DEFAULT_TIMEOUT_MS,
     );
   return withSecurityOptions(command);
@@ -106,7 +107,7 @@ export async function withClient<T>(
   const rejection = probe.rejection(options.timeout);
   const explain = async (): Promise<string | null> => {
     const found = await within(rejection, EXPLAIN_MS, null);
-    return found === null ? null : (found.advice ?? adviceOn(found.error));
+    return found === null ? probe.adviceOnPort : (found.advice ?? adviceOn(found.error));
   };
   try {
     const work = use(client, endpoints, time);

@@ -66,6 +66,8 @@ export interface Rejection {
  * until the user changes something, so the command need not retry until its timeout.
  */
 export class ConnectionProbe {
+  /** A hint if an endpoint responded with HTTP. That is no rejection, because a proxy may do so until its node is up. */
+  adviceOnPort: string | null = null;
   readonly #client: RaftClient;
   readonly #addresses: readonly HostPort[];
   readonly #rpc: Omit<ClientOptions, "address">;
@@ -137,6 +139,9 @@ export class ConnectionProbe {
   /** Returns null if a node may accept the client later. */
   async #explain(errors: ReadonlyMap<HostPort, RpcError>): Promise<Rejection | null> {
     for (const [address, error] of errors) {
+      if (error.fault.code === "DT_RPC_PROTOCOL" && error.fault.isHttp === true) {
+        this.adviceOnPort ??= `${formatAddress(address)} is an HTTP port: pass the node's native port in --endpoints or DT_ENDPOINTS`;
+      }
       const advice = await adviceOnTls(address, error, this.#rpc.tls !== undefined);
       if (advice !== null) {
         return { error, advice };

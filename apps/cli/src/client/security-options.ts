@@ -35,8 +35,18 @@ const VARIABLES: Readonly<Record<keyof SecurityFlags, string>> = {
   tokenFile: "DT_TOKEN_FILE",
 };
 
+/** Headings in the help. */
+const OWN_OPTIONS = "Options:";
+export const CONNECTION_OPTIONS = "Connection options:";
+
 export function withSecurityOptions(command: Command): Command {
   return command
+    .configureHelp({
+      // The command's own options come first, although they are added later.
+      groupItems: (_all, visible, headingOf) =>
+        new Map([[OWN_OPTIONS, []], ...Map.groupBy(visible, headingOf)]),
+    })
+    .optionsGroup(CONNECTION_OPTIONS)
     .option("--tls-ca <file>", "connect with TLS and trust this CA certificate (or DT_TLS_CA)")
     .option(
       "--tls-cert <file>",
@@ -56,7 +66,8 @@ export function withSecurityOptions(command: Command): Command {
     .option(
       "--token-file <file>",
       "log in with the token in this file (or DT_TOKEN_FILE); requires TLS",
-    );
+    )
+    .optionsGroup(OWN_OPTIONS);
 }
 
 /**

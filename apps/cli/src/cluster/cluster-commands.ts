@@ -12,6 +12,14 @@ import { registerSnapshotCommand } from "./snapshot-command.ts";
 import { registerStatusCommand } from "./status-command.ts";
 import { notes } from "../help-notes.ts";
 
+const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
+  "Status commands:": ["status", "nodes", "members", "groups"],
+  "Maintenance commands:": ["snapshot", "drain", "balance", "transfer"],
+  "Membership commands:": ["replace", "add", "remove", "change"],
+  "Group commands:": ["add-group", "remove-group", "set-replicas", "set-leader-zones"],
+  "Recovery commands:": ["recover", "take-over", "renew-witnesses"],
+};
+
 export function registerClusterCommands(program: Command, context: CliContext): void {
   const cluster = program
     .command("cluster")
@@ -35,5 +43,11 @@ export function registerClusterCommands(program: Command, context: CliContext): 
   registerLeaderZonesCommand(cluster, context);
   registerRecoverCommand(cluster, context);
   registerWitnessCommands(cluster, context);
+  for (const [heading, names] of Object.entries(HELP_GROUPS)) {
+    cluster.commands
+      .filter((command) => names.includes(command.name()))
+      .forEach((command) => command.helpGroup(heading));
+  }
+  cluster.commandsGroup("Other commands:").helpCommand(true);
   registerTopCommand(program, context);
 }

@@ -259,7 +259,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .option("--all", "promote the release to all instances", false)
     .action((namespace, release, options) => assignCanary(context, namespace, release, options));
 
-  withTarget(withNote(withConnectOptions(config.command("gray"))))
+  withTarget(withNote(withConnectOptions(config.command("gray", { hidden: true }))))
     .description("like canary --replace: give a canary release to exactly these instances")
     .addArgument(NAMESPACE)
     .argument("[release]", "release number; default: the current canary release", positiveInteger)
@@ -280,14 +280,14 @@ export function registerConfigCommands(program: Command, context: CliContext): v
           "failures that it tolerates. If all instances of a small wave stop, others replace them. A wave always " +
           "needs one healthy instance, so it fails if all its instances reject the release, whatever " +
           "`--max-failures` allows.",
-        "A rollout continues if `canary` or `gray` adds instances to its release, and watches them too. A second " +
+        "A rollout continues if `canary` adds instances to its release, and watches them too. A second " +
           "`--rolling` is rejected, or follows the running rollout if it has the same values. These commands end a " +
           "rollout:",
-        "- `gray`, `canary --replace` or a lower `--percent` that takes the release from a part of the wave. Only " +
+        "- `canary --replace` or a lower `--percent` that takes the release from a part of the wave. Only " +
           "the selected instances then have it, as an ordinary canary release.",
-        "- `publish`, `promote`, `canary` or `gray` that starts a canary of another release. The rollout's " +
+        "- `publish`, `promote` or `canary` that starts a canary of another release. The rollout's " +
           "instances return to the previous release, unless the canary selects them.",
-        "- `canary --all`, `gray --all`, or `rollback` with the release's own number. All instances get the " +
+        "- `canary --all`, or `rollback` with the release's own number. All instances get the " +
           "release at once, without an automatic rollback.",
         "- `publish` or `promote` to all instances, or `import`. All instances get the new release at once, " +
           "without an automatic rollback. That includes any changes that it shares with the rolling release, on " +

@@ -61,6 +61,6 @@ export function warnOfNoRelease({ stderr }: Terminal, namespace: string): void {
 
 export function checkExists(namespace: string, seen: ReleaseState): void {
   if (!exists(seen)) {
-    throw new CliError({ code: "DT_CLI_NOT_FOUND", key: `config/${namespace}` });
+    throw new CliError({ code: "DT_CLI_NOT_FOUND", key: `config/${namespace}`, kind: "namespace" });
   }
 }

@@ -46,7 +46,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .addOption(outputOption(OUTPUT_FORMATS, "raw"))
     .action((key, options) => getKey(context, key, options));
 
-  withWriteOptions(kv.command("del"))
+  withWriteOptions(kv.command("del").alias("delete"))
     .description("delete a key or an empty directory")
     .addArgument(KEY)
     .option("-r, --recursive", "delete a directory and its contents", false)

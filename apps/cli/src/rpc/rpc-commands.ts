@@ -1,4 +1,5 @@
 import { Option, type Command } from "commander";
+import { parseTimeout } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withSecurityOptions } from "../client/security-options.ts";
 import { replay, type ReplayFlags } from "./replay.ts";
@@ -23,7 +24,12 @@ export function registerRpcCommands(program: Command, context: CliContext): void
         .default("max"),
     )
     .option("--in-flight <n>", "maximum number of calls in flight", positiveInteger, 1000)
-    .option("--timeout <ms>", "timeout of each call in milliseconds", positiveInteger, 10_000)
+    .option(
+      "--timeout <time>",
+      "timeout of each call, such as 5s, or in milliseconds",
+      parseTimeout,
+      10_000,
+    )
     .addOption(outputOption())
     .action((file: string | undefined, options: ReplayFlags) => replay(context, file, options));
 }

@@ -1,7 +1,7 @@
 import { LENGTH_BYTES, MIN_FRAME_BYTES } from "../wire/frame.ts";
 import { Status } from "../wire/status.ts";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
-import type { Rejection } from "./peer.ts";
+import type { Violation } from "./peer.ts";
 
 const NOTHING: Buffer = Buffer.alloc(0);
 const TLS_ALERT = 0x15;
@@ -48,7 +48,7 @@ export class FrameCollector {
    * Returns the next frame without its length field, null if it is incomplete, or a rejection if it
    * is invalid. The frame is a view that is valid until the next `push`.
    */
-  next(): Buffer | Rejection | null {
+  next(): Buffer | Violation | null {
     const bytes = this.rest;
     if (bytes.length < LENGTH_BYTES) {
       return null;
@@ -56,6 +56,14 @@ export class FrameCollector {
     const length = bytes.readUInt32BE(0);
     if (length < MIN_FRAME_BYTES || length > this.#leftBytes) {
       const code: ConnectionRejectionCode = "DT_RPC_FIRST_FRAME";
+      if (bytes.toString("latin1", 0, LENGTH_BYTES) === "HTTP") {
+        return {
+          status: Status.invalid,
+          code,
+          message: "the peer is an HTTP server",
+          isHttp: true,
+        };
+      }
       const message = isTls(bytes)
         ? "the peer uses TLS"
         : `invalid first frame length of ${length} bytes`;

@@ -10,7 +10,7 @@ import { socketError } from "../socket/socket-error.ts";
 import { Status, errorStatus } from "../wire/status.ts";
 import type { Socket } from "node:net";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
-import type { PeerInfo, Rejection } from "./peer.ts";
+import type { PeerInfo, Rejection, Violation } from "./peer.ts";
 
 /** The most bytes that are read from a peer before it is accepted. */
 const MAX_HANDSHAKE_BYTES = 64 * 1024;
@@ -162,9 +162,14 @@ export abstract class Handshake {
     this.deps.onFailed(error);
   }
 
-  protected violate(seq: number, rejection: Rejection): void {
-    const { code, message } = rejection;
-    const error = new RpcError({ code: "DT_RPC_PROTOCOL", violation: code, fact: message });
+  protected violate(seq: number, rejection: Violation): void {
+    const { code, message, isHttp } = rejection;
+    const error = new RpcError({
+      code: "DT_RPC_PROTOCOL",
+      violation: code,
+      fact: message,
+      ...(isHttp && { isHttp }),
+    });
     this.reject(seq, rejection, error);
   }
 

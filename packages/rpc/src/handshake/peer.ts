@@ -48,5 +48,10 @@ export interface Rejection {
   readonly message: string;
 }
 
+/** The rejection of a peer that violated the protocol. */
+export interface Violation extends Rejection {
+  readonly isHttp?: true;
+}
+
 /** The address of a server: a TCP host and port, or the path of a Unix socket. */
 export type Address = { readonly host: string; readonly port: number } | { readonly path: string };

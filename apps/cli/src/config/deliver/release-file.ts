@@ -32,7 +32,11 @@ export async function contentOf(
   }
   const stored = values.get(trimKey(key));
   if (!(stored instanceof Buffer)) {
-    throw new CliError({ code: "DT_CLI_NOT_FOUND", key: `${key} in release ${release}` });
+    throw new CliError({
+      code: "DT_CLI_NOT_FOUND",
+      key: `${key} in release ${release}`,
+      kind: "setting",
+    });
   }
   // A string that looks like another type is stored with quotes.
   const { value } = (await toDocument(new Map([["value", stored]]))) as { value: unknown };

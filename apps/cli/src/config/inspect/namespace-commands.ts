@@ -98,7 +98,11 @@ export async function showValues(
     : hiddenKeys(context, [...selected.keys()], [seen], isForProgram);
   const shown = [...maskValues(selected, hidden)];
   if (key !== "" && shown.length === 0) {
-    throw new CliError({ code: "DT_CLI_NOT_FOUND", key: `${key} in namespace ${namespace}` });
+    throw new CliError({
+      code: "DT_CLI_NOT_FOUND",
+      key: `${key} in namespace ${namespace}`,
+      kind: "setting",
+    });
   }
   if (options.output === "json") {
     const entries = shown.map(([name, value]) => ({
