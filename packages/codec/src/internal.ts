@@ -5,6 +5,7 @@ export { checkFields, describeValue, type Rule, type Rules } from "./options/rul
 export { encodeBytes, encodeNothing, writeBigUint64 } from "./bytes/encoders.ts";
 export { checkUnsigned } from "./bytes/uint64.ts";
 export { readInt32, writeInt32 } from "./bytes/words.ts";
+export { backoffMs } from "./util/backoff.ts";
 export { bisect } from "./util/bisect.ts";
 export { CodedError } from "./util/coded-error.ts";
 export {

@@ -1,4 +1,5 @@
 // For the other packages of this repository. These names can change in any release.
+export { listEntries } from "./client/list-entries.ts";
 export { addNode, itemsOf, type Branch } from "./document/branch.ts";
 export * from "./document/escapes.ts";
 export * from "./document/key-segment.ts";

@@ -6,7 +6,6 @@ export { pooledBytes, BatchMemory } from "./entry/batch-memory.ts";
 export {
   DiscardedEntryError,
   historyTerm,
-  NEW_HISTORY_LEVEL,
   startsHistory,
   type HistoryStart,
 } from "./core/history.ts";
@@ -26,3 +25,4 @@ export { readLevel } from "./entry/level-payload.ts";
 export { renewSnapshot, type RenewState } from "./node/recovery/renew-snapshot.ts";
 export { renewEntries } from "./node/recovery/renew-entries.ts";
 export { addLocateCommand } from "./transport/handlers/locate.ts";
+export { NEW_HISTORY_LEVEL } from "./entry/level-payload.ts";

@@ -1,5 +1,11 @@
-import { CONFIG_GROUP_ID, ServerError, type ListedGroup } from "@dt/cluster";
-import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, toleranceOf } from "@dt/cluster/internal";
+import { CONFIG_GROUP_ID, type ListedGroup } from "@dt/cluster";
+import {
+  COORDINATOR_KIND,
+  FLAT_KIND,
+  PARTITION_KIND,
+  toleranceOf,
+  wantedGroups,
+} from "@dt/cluster/internal";
 import { nameGroups } from "./admin.ts";
 
 /** Groups of one kind, or a port, that tolerate fewer node failures than the size of the cluster suggests. */
@@ -26,16 +32,12 @@ const USES: ReadonlyMap<string, string> = new Map([
 
 export function weakPartsOf({ nodes, voters, groups }: ClusterLayout): WeakPart[] {
   const ids = [...nodes.keys()];
-  const wanted = groups.flatMap(({ groupId, entry }) =>
-    entry instanceof ServerError || entry.state !== "wanted"
-      ? []
-      : {
-          groupId,
-          kind: entry.kind,
-          voters: entry.members,
-          hasWitness: entry.witness !== undefined,
-        },
-  );
+  const wanted = wantedGroups(groups).map(({ groupId, entry }) => ({
+    groupId,
+    kind: entry.kind,
+    voters: entry.members,
+    hasWitness: entry.witness !== undefined,
+  }));
   const all = [{ groupId: CONFIG_GROUP_ID, kind: "config", voters, hasWitness: false }, ...wanted];
   const tolerated = toleranceOf(all, new Set(ids));
   const parts = new Map<string, { kind: string; groups: number[]; toleratedFailures: number }>();

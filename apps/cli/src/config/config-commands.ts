@@ -36,7 +36,15 @@ export function registerConfigCommands(program: Command, context: CliContext): v
   const config = program
     .command("config")
     .description("edit, publish and roll back configuration releases");
+  registerReadCommands(config, context);
+  registerDeliveryCommands(config, context);
+  registerDraftCommands(config, context);
+  registerPublishCommands(config, context);
+  registerRolloutCommands(config, context);
+  registerNamespaceCommands(config, context);
+}
 
+function registerReadCommands(config: Command, context: CliContext): void {
   withConnectOptions(config.command("list"))
     .description("list the namespaces with their releases")
     .argument("[prefix]", "only this namespace and those below it", "")
@@ -55,7 +63,9 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addOption(REVEAL)
     .addOption(outputOption())
     .action((namespace, key, options) => showValues(context, namespace, key, options));
+}
 
+function registerDeliveryCommands(config: Command, context: CliContext): void {
   withDelivery(withConnectOptions(config.command("export")))
     .description("print a release or write it to a file, once or on every change")
     .addHelpText("after", notes("A release with secret keys is printed only with `--reveal`."))
@@ -131,7 +141,9 @@ export function registerConfigCommands(program: Command, context: CliContext): v
       ).conflicts(["signal", "minUptime", "healthUrl", "healthCmd"]),
     )
     .action((namespace, command, options) => execWithRelease(context, namespace, command, options));
+}
 
+function registerDraftCommands(config: Command, context: CliContext): void {
   withAuthor(withConnectOptions(config.command("draft")))
     .description("edit or print the draft of the next release")
     .addArgument(NAMESPACE)
@@ -151,7 +163,9 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addOption(REVEAL)
     .addOption(outputOption())
     .action((namespace, from, to, options) => diffReleases(context, namespace, from, to, options));
+}
 
+function registerPublishCommands(config: Command, context: CliContext): void {
   withPublishing(withConnectOptions(config.command("publish")))
     .description("publish the draft as a release, to all instances or to some")
     .addHelpText(
@@ -237,7 +251,9 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     )
     .option("--keep <key>", "keep the target's values at and below this key", append, [])
     .action((from, to, options) => promoteRelease(context, from, to, options));
+}
 
+function registerRolloutCommands(config: Command, context: CliContext): void {
   withNote(withConnectOptions(config.command("rollback")))
     .description("roll all instances back to an earlier release")
     .addArgument(NAMESPACE)
@@ -313,7 +329,9 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addArgument(NAMESPACE)
     .addOption(outputOption())
     .action((namespace, options) => showWho(context, namespace, options));
+}
 
+function registerNamespaceCommands(config: Command, context: CliContext): void {
   withConnectOptions(config.command("secret"))
     .description("mark keys as secret, so that their values are masked; without keys, list them")
     .addHelpText(

@@ -1,5 +1,6 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
+import { listEntries } from "@dt/kv/internal";
 import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
 
@@ -27,19 +28,14 @@ export class NodeRecords {
 
   async all(): Promise<ReadonlyMap<number, NodeRecord>> {
     const records = new Map<number, NodeRecord>();
-    for (let startAfter = ""; ;) {
-      const page = await this.#tree.list(NODES, startAfter === "" ? {} : { startAfter });
-      for (const { key, node } of page.entries) {
-        if (node.kind === "value") {
-          const id = Number(key.slice(NODES.length + 1));
-          records.set(id, RECORD.parse(JSON.parse(node.value.toString())));
-        }
-      }
-      startAfter = page.entries.at(-1)?.key ?? "";
-      if (!page.hasMore || startAfter === "") {
-        return records;
+    const entries = listEntries((startAfter) => this.#tree.list(NODES, { startAfter }));
+    for await (const { key, node } of entries) {
+      if (node.kind === "value") {
+        const id = Number(key.slice(NODES.length + 1));
+        records.set(id, RECORD.parse(JSON.parse(node.value.toString())));
       }
     }
+    return records;
   }
 
   async update(nodeId: number, record: NodeRecord): Promise<void> {

@@ -1,6 +1,6 @@
-import { ServerError } from "../errors.ts";
 import { ADMIN_TIMEOUT_MS } from "../metadata/group-admin.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { validEntry, wantedGroups } from "../metadata/valid-groups.ts";
 import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
 import { whenSupported } from "../metadata/when-supported.ts";
 import { placeTogether } from "../placement/placement.ts";
@@ -27,14 +27,13 @@ export async function addPlacedGroups(
 ): Promise<number[]> {
   const topology = await whenSupported(ADMIN_TIMEOUT_MS, () => cluster.groups.topology());
   const added = await cluster.groups.addPlanned((listed, reachable, voters, awaited) => {
-    const existing = listed.flatMap(({ groupId, entry }) =>
-      entry instanceof ServerError || entry.state === "removed"
-        ? []
-        : { groupId, members: entry.members },
-    );
+    const existing = wantedGroups(listed).map(({ groupId, entry }) => ({
+      groupId,
+      members: entry.members,
+    }));
     existing.push({ groupId: CONFIG_GROUP_ID, members: [...voters] });
-    const sibling = listed.find(({ groupId }) => groupId === siblings[0])?.entry;
-    const leaderZones = sibling instanceof ServerError ? undefined : sibling?.leaderZones;
+    const sibling = listed.find(({ groupId }) => groupId === siblings[0]);
+    const leaderZones = validEntry(sibling)?.leaderZones;
     const spread = new Spread(reachable, leaderZones ?? topology.leaderZones);
     const all = new Spread(topology.nodes, leaderZones ?? topology.leaderZones);
     return placeTogether(count, size, siblings, existing, [...reachable.keys()], spread).map(

@@ -1,8 +1,8 @@
 import type { Configuration, Member } from "@dt/raft";
-import { ServerError } from "../errors.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import type { ListedGroup } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { validEntry } from "../metadata/valid-groups.ts";
 import {
   countReplicas,
   describeUnderReplication,
@@ -204,7 +204,7 @@ function rowOf(
   found: readonly Found[],
   { config, nodes, reachable, abandoned, withoutWitness, wantedReplicas }: Around,
 ): GroupRow {
-  const entry = listed === undefined || listed.entry instanceof ServerError ? null : listed.entry;
+  const entry = validEntry(listed) ?? null;
   // A stalled leader may not know yet that it was replaced.
   const [leads] = found
     .filter(({ nodeId, leaderId }) => leaderId === nodeId)

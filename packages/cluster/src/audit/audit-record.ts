@@ -1,5 +1,6 @@
 import { isRecord, tryParseJson } from "@dt/codec/internal";
 import { KvClient } from "@dt/kv";
+import { listEntries } from "@dt/kv/internal";
 import type { RaftClient } from "@dt/raft";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 
@@ -91,22 +92,17 @@ export async function readAudit(raft: RaftClient, filter: AuditFilter): Promise<
   if ((await tree.get(AUDIT)) === null) {
     return records;
   }
-  for (let startAfter = ""; ;) {
-    const { entries, hasMore } = await tree.list(AUDIT, { descending: true, startAfter });
-    for (const { key, node } of entries) {
-      if (key < auditKey(filter.sinceMs ?? 0) || records.length === filter.limit) {
-        return records;
-      }
-      const record = decode(key, node.kind === "value" ? node.value.toString() : "");
-      if (matches(record, filter)) {
-        records.push(record);
-      }
-      startAfter = key;
-    }
-    if (!hasMore) {
+  const entries = listEntries((startAfter) => tree.list(AUDIT, { descending: true, startAfter }));
+  for await (const { key, node } of entries) {
+    if (key < auditKey(filter.sinceMs ?? 0) || records.length === filter.limit) {
       return records;
     }
+    const record = decode(key, node.kind === "value" ? node.value.toString() : "");
+    if (matches(record, filter)) {
+      records.push(record);
+    }
   }
+  return records;
 }
 
 /** An administrator can write any key of the metadata, so a corrupt record must not hide the others. */

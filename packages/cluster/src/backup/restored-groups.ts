@@ -1,30 +1,16 @@
 import { type KvStateMachine } from "@dt/kv";
 import type { Member } from "@dt/raft";
 import { nodeFileSystem, type DataDirectory } from "@dt/raft-log-file";
-import { valuesIn } from "@dt/kv/internal";
-import { ServerError } from "../errors.ts";
 import { GroupRecords } from "../groups/group-records.ts";
-import {
-  decodeGroupEntry,
-  encodeGroupEntry,
-  groupIdOf,
-  GROUPS,
-  type GroupEntry,
-} from "../metadata/group-entry.ts";
+import { encodeGroupEntry, groupIdOf, type GroupEntry } from "../metadata/group-entry.ts";
+import { decodeGroups, wantedGroups } from "../metadata/valid-groups.ts";
 import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
 import { isWitnessKey, NO_RECORD } from "../witness/witness-entry.ts";
 
 /** The wanted groups in the cluster metadata, by id. */
 export function groupsIn(directory: KvStateMachine["directory"]): ReadonlyMap<number, GroupEntry> {
-  const wanted = new Map<number, GroupEntry>();
-  for (const value of valuesIn(directory, GROUPS)) {
-    const groupId = groupIdOf(value.key) ?? 0;
-    const entry = decodeGroupEntry(groupId, value.copyValue());
-    if (!(entry instanceof ServerError) && entry.state === "wanted") {
-      wanted.set(groupId, entry);
-    }
-  }
-  return wanted;
+  const wanted = wantedGroups(decodeGroups(directory));
+  return new Map(wanted.map(({ groupId, entry }) => [groupId, entry]));
 }
 
 /**

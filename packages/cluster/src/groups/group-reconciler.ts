@@ -1,4 +1,4 @@
-import { asError } from "@dt/codec/internal";
+import { asError, backoffMs } from "@dt/codec/internal";
 import type { Configuration, GroupStatus, Member, RaftGroup, Logger } from "@dt/raft";
 import { ServerError } from "../errors.ts";
 import { isDeletedPartition, type GroupEntry } from "../metadata/group-entry.ts";
@@ -73,7 +73,7 @@ class ReconciledGroup {
       nowMs < last.retryAtMs + MAX_PAUSE_MS;
     const previous = hasRecurred ? last : this.failure;
     const count = previous?.revision === revision ? previous.count + 1 : 1;
-    const pauseMs = Math.min(MAX_PAUSE_MS, retryMs * 2 ** (count - 1));
+    const pauseMs = backoffMs(count, retryMs, MAX_PAUSE_MS);
     this.failure = { revision, error, count, retryAtMs: nowMs + pauseMs };
     this.#lastFailure = this.failure;
   }

@@ -2,8 +2,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { historyTerm } from "@dt/raft/internal";
 import { isDeletedPartition, type ListedGroup } from "./group-entry.ts";
 
-/** The feature level from which all nodes read `creationTerm`. */
-export const CREATION_TERM_LEVEL = 6;
 /** The number of deleted partitions whose entries stay, so that coordinators see them. */
 export const KEPT_DELETED = 1000;
 /** The terms that a group's first election may take. */

@@ -1,10 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
+import { listEntries } from "@dt/kv/internal";
 import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessKey } from "@dt/raft";
 import { historyTerm } from "@dt/raft/internal";
 import { askNodes, type NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
+import { CREATION_TERM_LEVEL, FORGET_LEVEL } from "../feature-levels.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import { retryUntil } from "../retry-until.ts";
 import { ClusterWitnessStore, isFailedProposal } from "../witness/cluster-witness-store.ts";
@@ -17,7 +19,7 @@ import {
   type LabelsByNode,
   type Topology,
 } from "../zones/labels.ts";
-import { CREATION_TERM_LEVEL, creationTermOf, KEPT_DELETED } from "./creation-term.ts";
+import { creationTermOf, KEPT_DELETED } from "./creation-term.ts";
 import {
   checkGroupEntry,
   decodeGroupEntry,
@@ -32,6 +34,7 @@ import {
 } from "./group-entry.ts";
 import { CONFIG_GROUP_ID, TOPICS } from "./names.ts";
 import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
+import { validEntry, validGroups, wantedGroups } from "./valid-groups.ts";
 import {
   awaitsWitnessChange,
   needsTopicCount,
@@ -123,8 +126,6 @@ const PAUSE_MS = 100;
 const RESPONSE_MS = 2000;
 /** The time to wait for a group's leader before its nodes are queried individually. */
 const LEADER_MS = 500;
-/** Below this feature level, nodes and coordinators have not cleaned up after deleted partitions. */
-const FORGET_LEVEL = 5;
 
 /**
  * Adds, changes and removes groups in the cluster metadata. The nodes apply each change automatically, shortly after the
@@ -189,18 +190,13 @@ export class GroupAdmin {
 
   async #valuesIn(parent: string, stale: ReadOptions["stale"] = false): Promise<StoredValue[]> {
     const values: StoredValue[] = [];
-    for (let startAfter: string | undefined; ;) {
-      const page = await this.#tree.list(parent, { stale, startAfter });
-      for (const { key, node } of page.entries) {
-        if (node.kind === "value") {
-          values.push({ key, value: node.value, revision: node.modRevision });
-        }
-      }
-      startAfter = page.entries.at(-1)?.key;
-      if (!page.hasMore || startAfter === undefined) {
-        return values;
+    const entries = listEntries((startAfter) => this.#tree.list(parent, { stale, startAfter }));
+    for await (const { key, node } of entries) {
+      if (node.kind === "value") {
+        values.push({ key, value: node.value, revision: node.modRevision });
       }
     }
+    return values;
   }
 
   /**
@@ -214,22 +210,19 @@ export class GroupAdmin {
     warnOfUnknown("GroupAdmin.withoutWitness", options, { stale: true });
     const { stale = false } = options;
     const missing = new Map<string, number>();
-    for (const { groupId, entry } of listed) {
-      if (
-        !(entry instanceof ServerError) &&
-        entry.state === "wanted" &&
-        entry.witness !== undefined
-      ) {
+    for (const { groupId, entry } of wantedGroups(listed)) {
+      if (entry.witness !== undefined) {
         const { incarnation, witness } = entry;
         missing.set(witnessKey({ groupId, incarnation, witness }), groupId);
       }
     }
-    for (let startAfter = "", hasMore = true; hasMore && missing.size > 0;) {
-      const from = startAfter === "" ? {} : { startAfter };
-      const page = await this.#tree.listKeys(WITNESSES, { recursive: true, stale, ...from });
-      page.entries.forEach(({ key }) => missing.delete(key));
-      startAfter = page.entries.at(-1)?.key ?? "";
-      hasMore = page.hasMore && startAfter !== "";
+    const records = listEntries((startAfter) =>
+      this.#tree.listKeys(WITNESSES, { recursive: true, stale, startAfter }),
+    );
+    for await (const { key } of missing.size === 0 ? [] : records) {
+      if (missing.delete(key) && missing.size === 0) {
+        break;
+      }
     }
     return new Set(missing.values());
   }
@@ -511,8 +504,8 @@ export class GroupAdmin {
    */
   async renewWitness(groupId: number): Promise<ListedGroup> {
     const listed = await this.get(groupId);
-    const entry = listed?.entry;
-    if (!listed || !entry || entry instanceof ServerError || entry.witness === undefined) {
+    const entry = validEntry(listed);
+    if (!listed || entry?.witness === undefined) {
       throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
     }
     const { incarnation, witness: last } = entry;
@@ -571,9 +564,8 @@ export class GroupAdmin {
   async #whenStarted(groupId: number): Promise<void> {
     const endMs = performance.now() + this.#timeoutMs;
     while (!(await this.#isLed(groupId))) {
-      const entry = (await this.get(groupId))?.entry;
-      const isGone = entry === undefined || entry instanceof ServerError;
-      if (isGone || entry.state === "removed" || hasBegun(groupId, entry, await this.#askNodes())) {
+      const entry = validEntry(await this.get(groupId));
+      if (entry?.state !== "wanted" || hasBegun(groupId, entry, await this.#askNodes())) {
         return;
       }
       if (performance.now() > endMs) {
@@ -695,10 +687,7 @@ function idAfterLost(
     return history.startMs > 0 ? historyTerm(0, history.startMs) : history.term;
   }
   // Below `NEW_HISTORY_LEVEL`, only the entries record the history.
-  return listed.reduce(
-    (id, { entry }) => (entry instanceof ServerError ? id : Math.max(id, entry.firstTerm ?? 0)),
-    0,
-  );
+  return validGroups(listed).reduce((id, { entry }) => Math.max(id, entry.firstTerm ?? 0), 0);
 }
 
 /** `previous` is the removed incarnation that had this id, or null. */
@@ -737,10 +726,8 @@ function newEntry(
 
 /** The incarnation of a removed group. Null for any other group. */
 function removedIncarnation(listed: ListedGroup | null): number | null {
-  const entry = listed?.entry;
-  return entry === undefined || entry instanceof ServerError || entry.state !== "removed"
-    ? null
-    : entry.incarnation;
+  const entry = validEntry(listed);
+  return entry?.state === "removed" ? entry.incarnation : null;
 }
 
 function toListed(groupId: number, node: KvNode | null): ListedGroup | null {

@@ -3,13 +3,13 @@ import { changedValuesIn, valuesIn } from "@dt/kv/internal";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
 import type { Listed } from "../admin/cluster-status.ts";
 import { domainsOf, type FailureDomain } from "../admin/fault-tolerance.ts";
-import { ServerError } from "../errors.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { SeenEntry } from "../groups/next-step.ts";
 import { Spread } from "../placement/spread.ts";
 import { decodeTopology, NO_TOPOLOGY, TOPOLOGY, type Topology } from "../zones/labels.ts";
-import { decodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
+import { decodeGroupEntry, groupIdOf, GROUPS, type ListedGroup } from "./group-entry.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
+import { validEntry, wantedGroups } from "./valid-groups.ts";
 import { countReplicas, wantedReplicasIn } from "./wanted-replicas.ts";
 
 /** The cluster metadata as the reconciler needs it. */
@@ -88,19 +88,23 @@ export class LocalMetadata implements MetadataSource {
     if (groupId === CONFIG_GROUP_ID) {
       return members.filter(({ nodeId }) => voters.includes(nodeId));
     }
-    const entry = this.entries().get(groupId)?.entry;
-    return entry === undefined || entry instanceof ServerError || entry.state === "removed"
-      ? []
-      : members.filter(({ nodeId }) => entry.members.includes(nodeId));
+    const entry = validEntry(this.entries().get(groupId));
+    return entry?.state === "wanted"
+      ? members.filter(({ nodeId }) => entry.members.includes(nodeId))
+      : [];
   }
 
-  /** Does not look for lost witness records. */
-  listed(): Listed {
-    const groups = Array.from(this.entries(), ([groupId, { entry, revision }]) => ({
+  groups(): ListedGroup[] {
+    return Array.from(this.entries(), ([groupId, { entry, revision }]) => ({
       groupId,
       entry,
       revision,
     }));
+  }
+
+  /** Does not look for lost witness records. */
+  listed(): Listed {
+    const groups = this.groups();
     this.#wanted ??= wantedReplicasIn(this.#stateMachine.directory, groups);
     return {
       groups,
@@ -114,11 +118,8 @@ export class LocalMetadata implements MetadataSource {
   underReplicated(votersOf: (groupId: number) => readonly number[]): UnderReplicatedGroup[] {
     const { groups, wantedReplicas: wanted } = this.listed();
     const nodes = new Set(this.#group.configuration.members.map(({ nodeId }) => nodeId));
-    return groups
+    return wantedGroups(groups)
       .flatMap(({ groupId, entry }) => {
-        if (entry instanceof ServerError || entry.state === "removed") {
-          return [];
-        }
         const replicas = countReplicas(entry.members, votersOf(groupId), nodes);
         const wantedReplicas = wanted.get(groupId) ?? replicas;
         return replicas < wantedReplicas ? [{ groupId, replicas, wantedReplicas }] : [];
@@ -143,8 +144,7 @@ export class LocalMetadata implements MetadataSource {
     if (nodes.size === 0) {
       return 0;
     }
-    const entry = this.entries().get(groupId)?.entry;
-    const own = entry instanceof ServerError ? undefined : entry?.leaderZones;
+    const own = validEntry(this.entries().get(groupId))?.leaderZones;
     return nodes.get(nodeId)?.isDrained === true
       ? -Infinity
       : -new Spread(nodes, own ?? leaderZones).rank(nodeId);
@@ -155,10 +155,8 @@ export class LocalMetadata implements MetadataSource {
     const { members, voters } = this.#group.configuration;
     const { nodes } = this.topology();
     const groups = [{ groupId: CONFIG_GROUP_ID, voters, hasWitness: false }];
-    for (const [groupId, { entry }] of this.entries()) {
-      if (!(entry instanceof ServerError) && entry.state === "wanted") {
-        groups.push({ groupId, voters: entry.members, hasWitness: entry.witness !== undefined });
-      }
+    for (const { groupId, entry } of wantedGroups(this.groups())) {
+      groups.push({ groupId, voters: entry.members, hasWitness: entry.witness !== undefined });
     }
     const labels = new Map(members.map(({ nodeId }) => [nodeId, nodes.get(nodeId) ?? {}]));
     return domainsOf(groups, labels, new Set(labels.keys()));

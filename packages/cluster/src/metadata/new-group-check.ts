@@ -2,6 +2,7 @@ import type { NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import type { GroupEntry, ListedGroup } from "./group-entry.ts";
+import { validEntry } from "./valid-groups.ts";
 
 /** A group to be added. */
 export interface WantedGroup {
@@ -79,11 +80,7 @@ function mayHave(groupId: number, report: NodeResponse["report"], revision: numb
 
 /** The largest minority of any membership that the group had. Zero for a group that is not in the cluster metadata. */
 function maxLate(before: ListedGroup | null): number {
-  const entry = before?.entry;
-  if (entry === undefined || entry instanceof ServerError) {
-    return 0;
-  }
-  const { members, founders = [] } = entry;
+  const { members = [], founders = [] } = validEntry(before) ?? {};
   return Math.max(0, Math.ceil(Math.min(members.length, founders.length) / 2) - 1);
 }
 

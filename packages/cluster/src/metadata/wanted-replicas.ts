@@ -2,8 +2,9 @@ import { tryParseJson } from "@dt/codec/internal";
 import { type KvStateMachine } from "@dt/kv";
 import { valuesIn } from "@dt/kv/internal";
 import { ServerError } from "../errors.ts";
-import { decodeGroupEntry, groupIdOf, GROUPS, type GroupEntry } from "./group-entry.ts";
+import type { GroupEntry } from "./group-entry.ts";
 import { COORDINATOR_KIND, PARTITION_KIND, FLAT_KIND, TOPICS } from "./names.ts";
+import { decodeGroups, type StoredGroup, validEntry, validGroups } from "./valid-groups.ts";
 
 type Metadata = KvStateMachine["directory"];
 
@@ -11,11 +12,6 @@ type Metadata = KvStateMachine["directory"];
 export const DEFAULT_REPLICAS = 3;
 /** A group with this many replicas gets a witness. */
 export const REPLICAS_WITH_WITNESS = 2;
-
-interface StoredGroup {
-  readonly groupId: number;
-  readonly entry: GroupEntry | ServerError;
-}
 
 /**
  * The wanted replica count of each group, by id. Earlier versions stored none, so it is inferred for their groups:
@@ -28,12 +24,12 @@ interface StoredGroup {
  * `topics` has the `replicas` of each topic's entry, by name.
  */
 export function wantedReplicas(
-  groups: Iterable<StoredGroup>,
+  groups: readonly StoredGroup[],
   topics: ReadonlyMap<string, number>,
 ): ReadonlyMap<number, number> {
-  const oldestFirst = [...groups]
-    .flatMap(({ groupId, entry }) => (entry instanceof ServerError ? [] : [{ groupId, entry }]))
-    .toSorted((a, b) => a.entry.incarnation - b.entry.incarnation);
+  const oldestFirst = validGroups(groups).toSorted(
+    (a, b) => a.entry.incarnation - b.entry.incarnation,
+  );
   const wanted = new Map<number, number>();
   let largest = 0;
   for (const { groupId, entry } of oldestFirst) {
@@ -80,13 +76,9 @@ export function problemOfReplicas(count: number, nodeCount: number): string | nu
 }
 
 /** Whether `wantedReplicas` needs the topics for this group. */
-export function needsTopicCount({ entry }: StoredGroup): boolean {
-  return (
-    !(entry instanceof ServerError) &&
-    entry.kind === PARTITION_KIND &&
-    entry.state === "wanted" &&
-    entry.replicas === undefined
-  );
+export function needsTopicCount(group: StoredGroup): boolean {
+  const entry = validEntry(group);
+  return entry?.kind === PARTITION_KIND && entry.state === "wanted" && entry.replicas === undefined;
 }
 
 /** The `topics` of `wantedReplicas`, from the keys and values below `topics`. */
@@ -117,13 +109,6 @@ export function wantedReplicasIn(
   const topics = groups.some(needsTopicCount) ? [...valuesIn(metadata, TOPICS)] : [];
   const values = topics.map((topic) => ({ key: topic.key, value: topic.copyValue() }));
   return wantedReplicas(groups, topicCounts(values));
-}
-
-function decodeGroups(metadata: Metadata): StoredGroup[] {
-  return Array.from(valuesIn(metadata, GROUPS), (value) => {
-    const groupId = groupIdOf(value.key) ?? 0;
-    return { groupId, entry: decodeGroupEntry(groupId, value.copyValue()) };
-  });
 }
 
 /**

@@ -13,6 +13,7 @@ import {
   type Logger,
   type Member,
   type RaftError,
+  type RaftGroup,
   type ServedGroup,
   KNOWN_FEATURE_LEVEL,
 } from "@dt/raft";
@@ -219,6 +220,15 @@ function resolve(options: NodeOptions<unknown>) {
   };
 }
 
+interface ConfigGroup {
+  readonly group: RaftGroup<KvResult>;
+  readonly stateMachine: KvStateMachine;
+  readonly log: ReturnType<DataDirectory["log"]>;
+  readonly snapshots: ReturnType<DataDirectory["snapshots"]>;
+  readonly leaderTasks: LeaderTasks;
+  readonly addresses: AddressChange;
+}
+
 /** Wires up the parts of a node, and stops them in reverse order. */
 class NodeHost {
   readonly node: StartingNode;
@@ -234,6 +244,7 @@ class NodeHost {
   #addresses: AddressChange | null = null;
   #storedAcl: StoredAcl | null = null;
   #audit: AuditTrail | null = null;
+  #onApplied: () => void = ignore;
   #closing: Promise<void> | null = null;
   #isAbandoned = false;
   /** The config group has applied entries that a recovery has discarded, so it must start empty. */
@@ -309,8 +320,8 @@ class NodeHost {
   async openConfigGroup(recoveryProblem: string): Promise<OpenNode> {
     const { node } = this;
     const { raft, directory, client, guard, check } = node;
-    const { identity, labels, storage, security, kinds, logger, seeds, onFailed } = this.#settings;
-    const { nodeId, members } = identity;
+    const { identity, labels, security, kinds, logger } = this.#settings;
+    const { nodeId } = identity;
     const space = this.#space;
     const abandoned = await readAbandoned(directory.path, directory.fileSystem).catch(
       (err: unknown) => {
@@ -320,71 +331,15 @@ class NodeHost {
     );
     const abandonment = await readAbandonment(directory);
     raft.transport.links.pinned = () => pendingAddresses(raft, abandonment);
-    const stateMachine = new KvStateMachine();
-    let snapshots = directory.snapshots(CONFIG_GROUP_ID);
-    const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
-    const leaderTasks = new LeaderTasks((err) => logger.error({ err }, "a leader task failed"));
-    let onApplied = (): void => {};
-    const onRecovery = logRecovery(logger, CONFIG_GROUP_ID);
-    let log = directory.log(CONFIG_GROUP_ID, { ...storage, onRecovery });
-    const lastKnown = await this.#storedMembers.read();
-    const peers = [...members, ...lastKnown];
-    this.#addresses = new AddressChange({ ...node, logger, seeds, lastKnown });
-    const served: ServedGroup<KvResult> = {
-      groupId: CONFIG_GROUP_ID,
-      stateMachine,
-      log,
-      snapshots,
-      options: node.groupOptions(),
-      // Only on the first start of this node.
-      firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
-      // A new cluster does not wait for initial members that have not started yet.
-      assumedLevel: KNOWN_FEATURE_LEVEL,
-      rebuildPeers: (error) => (canRebuild(error, storage) ? peers : null),
-      onFailed: (error) => {
-        this.#isOutdated = error.cause instanceof DiscardedEntryError;
-        onFailed(error);
-      },
-      onLeading: (term) => leaderTasks.onLeading(term),
-      onApplied: () => onApplied(),
-      onMemberChange: ({ connection }, next) =>
-        this.#audit?.follow(connection.peer, memberEvent(next)) ?? ignore,
-    };
-    const group = await raft.addGroup(served).catch((error: unknown) => {
-      if (!isRepair(error)) {
-        throw error;
-      }
-      log = directory.log(CONFIG_GROUP_ID, storage);
-      snapshots = directory.snapshots(CONFIG_GROUP_ID);
-      return raft.addGroup({ ...served, log, snapshots });
-    });
-    this.#addresses.given = pendingAddresses(raft, abandonment);
-    await this.#addresses.check();
+    const config = await this.#addConfigGroup();
+    const { group, stateMachine, log, leaderTasks, addresses } = config;
+    addresses.given = pendingAddresses(raft, abandonment);
+    await addresses.check();
     await this.#members.start(raft, group);
     const commands = raft.commands(CONFIG_GROUP_ID);
     const auditLogger = node.loggerFor("audit");
-    const retentionMs = this.#settings.auditRetentionMs;
-    if (retentionMs > 0) {
-      const isMember = security.isMember ?? (() => true);
-      this.#audit = new AuditTrail({
-        group,
-        stateMachine,
-        leaderTasks,
-        retentionMs,
-        isMember,
-        logger: auditLogger,
-      });
-      addRevealCommand(commands, this.#audit, guard);
-      addReportCommand(commands, this.#audit, isMember);
-    }
-    const acl = new LocalAcl(stateMachine);
-    this.#storedAcl = new StoredAcl(group, log);
-    const age = new AclAge(group, () => confirmAcl(group, () => client.witnessRaft));
-    guard.follow(acl, age, this.#storedAcl, security.allowStalePermissions);
-    const hasSpace = (): boolean => space.hasSpace;
-    addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
-    addDirectoryCommands(commands, group, stateMachine);
-    addBackupService(commands, { group, snapshots, identity: () => directory.identity });
+    this.#startAudit(config, auditLogger);
+    const acl = this.#serveTrees(config);
     const source = new LocalMetadata(group, stateMachine);
     this.#metadata = source;
     const locate = (groupId: number): readonly Member[] => source.locate(groupId);
@@ -392,31 +347,7 @@ class NodeHost {
       isDeletedPartition(source.entries().get(id)?.entry) ? null : locate(id),
     );
     const groupsLogger = node.loggerFor("groups");
-    const shared = {
-      guard,
-      hasSpace,
-      peerSecurity: () => security,
-      witnesses: new ClusterWitnessStore(() => client.witnessRaft),
-    };
-    this.#hosted = new HostedGroups(raft, directory, this.#settings, groupsLogger, shared, kinds);
-    const reconciler = new GroupReconciler({
-      nodeId,
-      source,
-      records: new GroupRecords(directory, directory.fileSystem),
-      hosted: this.#hosted,
-      moved: new MovedReplicas(nodeId, client),
-      deletesMoved: this.#settings.deletesMoved,
-      logger: groupsLogger,
-    });
-    this.#reconciler = reconciler;
-    onChange(stateMachine.directory, GROUPS, () => reconciler.scheduleChanged());
-    onApplied = () => {
-      if (source.hasOtherNodes()) {
-        reconciler.schedule();
-        this.#storedMembers.store(group.configuration);
-      }
-    };
-    this.#storedMembers.store(group.configuration);
+    const reconciler = this.#followMetadata(config, source, groupsLogger);
     onChange(stateMachine.directory, ACL_ROOT, () => guard.renew());
     const underReplicated = (): UnderReplicatedGroup[] =>
       source.underReplicated((groupId) => raft.group(groupId)?.configuration.voters ?? []);
@@ -478,7 +409,7 @@ class NodeHost {
       (err) => logger.warn({ err }, "cannot finish a recovery; retrying"),
     );
     if (abandonment !== null) {
-      void passOnAbandonment(recovery, abandonment, this.#addresses);
+      void passOnAbandonment(recovery, abandonment, addresses);
     }
     addWitnessService(commands, group, stateMachine);
     leaderTasks.add((term) => finishResizes(term, group, source, client, groupsLogger));
@@ -495,6 +426,113 @@ class NodeHost {
       advertisedBy: (member) => announcer.advertisedBy(member),
       failureDomains: () => source.failureDomains(),
     };
+  }
+
+  async #addConfigGroup(): Promise<ConfigGroup> {
+    const { node } = this;
+    const { raft, directory } = node;
+    const { identity, storage, logger, seeds, onFailed } = this.#settings;
+    const { members } = identity;
+    const stateMachine = new KvStateMachine();
+    let snapshots = directory.snapshots(CONFIG_GROUP_ID);
+    const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
+    const leaderTasks = new LeaderTasks((err) => logger.error({ err }, "a leader task failed"));
+    const onRecovery = logRecovery(logger, CONFIG_GROUP_ID);
+    let log = directory.log(CONFIG_GROUP_ID, { ...storage, onRecovery });
+    const lastKnown = await this.#storedMembers.read();
+    const peers = [...members, ...lastKnown];
+    this.#addresses = new AddressChange({ ...node, logger, seeds, lastKnown });
+    const served: ServedGroup<KvResult> = {
+      groupId: CONFIG_GROUP_ID,
+      stateMachine,
+      log,
+      snapshots,
+      options: node.groupOptions(),
+      // Only on the first start of this node.
+      firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
+      // A new cluster does not wait for initial members that have not started yet.
+      assumedLevel: KNOWN_FEATURE_LEVEL,
+      rebuildPeers: (error) => (canRebuild(error, storage) ? peers : null),
+      onFailed: (error) => {
+        this.#isOutdated = error.cause instanceof DiscardedEntryError;
+        onFailed(error);
+      },
+      onLeading: (term) => leaderTasks.onLeading(term),
+      onApplied: () => this.#onApplied(),
+      onMemberChange: ({ connection }, next) =>
+        this.#audit?.follow(connection.peer, memberEvent(next)) ?? ignore,
+    };
+    const group = await raft.addGroup(served).catch((error: unknown) => {
+      if (!isRepair(error)) {
+        throw error;
+      }
+      log = directory.log(CONFIG_GROUP_ID, storage);
+      snapshots = directory.snapshots(CONFIG_GROUP_ID);
+      return raft.addGroup({ ...served, log, snapshots });
+    });
+    return { group, stateMachine, log, snapshots, leaderTasks, addresses: this.#addresses };
+  }
+
+  #startAudit(config: ConfigGroup, logger: Logger): void {
+    const { security, auditRetentionMs: retentionMs } = this.#settings;
+    const commands = this.node.raft.commands(CONFIG_GROUP_ID);
+    if (retentionMs > 0) {
+      const isMember = security.isMember ?? (() => true);
+      this.#audit = new AuditTrail({ ...config, retentionMs, isMember, logger });
+      addRevealCommand(commands, this.#audit, this.node.guard);
+      addReportCommand(commands, this.#audit, isMember);
+    }
+  }
+
+  /** Serves the configuration tree and the cluster metadata, under the ACL that it returns. */
+  #serveTrees({ group, stateMachine, log, snapshots }: ConfigGroup): LocalAcl {
+    const { raft, directory, client, guard } = this.node;
+    const commands = raft.commands(CONFIG_GROUP_ID);
+    const acl = new LocalAcl(stateMachine);
+    this.#storedAcl = new StoredAcl(group, log);
+    const age = new AclAge(group, () => confirmAcl(group, () => client.witnessRaft));
+    guard.follow(acl, age, this.#storedAcl, this.#settings.security.allowStalePermissions);
+    const hasSpace = (): boolean => this.#space.hasSpace;
+    addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
+    addDirectoryCommands(commands, group, stateMachine);
+    addBackupService(commands, { group, snapshots, identity: () => directory.identity });
+    return acl;
+  }
+
+  #followMetadata(
+    { group, stateMachine }: ConfigGroup,
+    source: LocalMetadata,
+    logger: Logger,
+  ): GroupReconciler {
+    const { raft, directory, client, guard } = this.node;
+    const { identity, security, kinds } = this.#settings;
+    const { nodeId } = identity;
+    const shared = {
+      guard,
+      hasSpace: () => this.#space.hasSpace,
+      peerSecurity: () => security,
+      witnesses: new ClusterWitnessStore(() => client.witnessRaft),
+    };
+    this.#hosted = new HostedGroups(raft, directory, this.#settings, logger, shared, kinds);
+    const reconciler = new GroupReconciler({
+      nodeId,
+      source,
+      records: new GroupRecords(directory, directory.fileSystem),
+      hosted: this.#hosted,
+      moved: new MovedReplicas(nodeId, client),
+      deletesMoved: this.#settings.deletesMoved,
+      logger,
+    });
+    this.#reconciler = reconciler;
+    onChange(stateMachine.directory, GROUPS, () => reconciler.scheduleChanged());
+    this.#onApplied = () => {
+      if (source.hasOtherNodes()) {
+        reconciler.schedule();
+        this.#storedMembers.store(group.configuration);
+      }
+    };
+    this.#storedMembers.store(group.configuration);
+    return reconciler;
   }
 
   /** Starts the other groups and listens. Resolves with the port. */

@@ -2,11 +2,11 @@ import type { KvResult } from "@dt/kv";
 import type { Logger, RaftGroup } from "@dt/raft";
 import { startsHistory } from "@dt/raft/internal";
 import { askNodes, reportedGroups, type NodeResponse } from "../admin/node-reports.ts";
-import { ServerError } from "../errors.ts";
 import { changedEntry, GroupAdmin } from "../metadata/group-admin.ts";
 import { encodeGroupEntry, groupKey, type GroupEntry } from "../metadata/group-entry.ts";
 import type { LocalMetadata } from "../metadata/local-metadata.ts";
 import { swapLocally } from "../metadata/swap-locally.ts";
+import { wantedGroups } from "../metadata/valid-groups.ts";
 import { awaitsWitnessChange } from "../metadata/wanted-replicas.ts";
 import type { LeaderTerm } from "../node/leader-tasks.ts";
 import type { NodeClient } from "../node/node-client.ts";
@@ -28,14 +28,12 @@ export async function finishResizes(
   logger: Logger,
 ): Promise<void> {
   const isNode = (id: number): boolean => source.member(id) !== null;
-  const isUnfinished = (entry: GroupEntry | ServerError): entry is GroupEntry =>
-    !(entry instanceof ServerError) &&
-    entry.state === "wanted" &&
-    (!entry.members.some(isNode) || awaitedBy(entry).some(isNode) || awaitsWitnessChange(entry));
+  const isUnfinished = (entry: GroupEntry): boolean =>
+    !entry.members.some(isNode) || awaitedBy(entry).some(isNode) || awaitsWitnessChange(entry);
   // A newer entry is left to the command that wrote it.
   for (let seen = source.revision; await term.sleep(CHECK_MS); seen = source.revision) {
-    const due = [...source.entries()].flatMap(([groupId, { entry, revision }]) =>
-      revision <= seen && isUnfinished(entry) ? { groupId, entry, revision } : [],
+    const due = wantedGroups(source.groups()).filter(
+      ({ entry, revision }) => revision <= seen && isUnfinished(entry),
     );
     if (due.length === 0) {
       continue;

@@ -3,11 +3,12 @@ import { NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { RpcError } from "@dt/rpc";
 import { formatAddress, type HostPort } from "../address.ts";
 import { argumentError } from "../errors.ts";
+import { ABANDON_LEVEL } from "../feature-levels.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
 import { nextStartMs, type Abandonment } from "./abandonment.ts";
 import { compare } from "./offline-replica.ts";
-import { ABANDON_LEVEL, ascending, mustForce, planGroup } from "./group-planner.ts";
+import { ascending, mustForce, planGroup } from "./group-planner.ts";
 import {
   askSurvivor,
   type KnownGroup,

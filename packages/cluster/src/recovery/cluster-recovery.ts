@@ -6,6 +6,7 @@ import { ClusterAdmin } from "../admin/cluster-admin.ts";
 import type { ClusterStatus } from "../admin/cluster-status.ts";
 import { ServerError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { wantedGroups } from "../metadata/valid-groups.ts";
 import { retryUntil } from "../retry-until.ts";
 import { ABANDONMENT_KEY } from "./abandonment.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
@@ -146,12 +147,8 @@ async function dropLostZones({ groups }: ClusterAdmin, { nodes }: ClusterStatus)
   if (!leaderZones.every(isKept)) {
     await groups.storeLeaderZones(leaderZones.some(isKept) ? leaderZones.filter(isKept) : zones);
   }
-  for (const { groupId, entry } of await groups.list()) {
-    if (
-      !(entry instanceof ServerError) &&
-      entry.state === "wanted" &&
-      entry.leaderZones?.every(isKept) === false
-    ) {
+  for (const { groupId, entry } of wantedGroups(await groups.list())) {
+    if (entry.leaderZones?.every(isKept) === false) {
       await groups.change(groupId, { leaderZones: entry.leaderZones.filter(isKept) });
     }
   }

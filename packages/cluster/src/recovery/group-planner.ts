@@ -2,9 +2,6 @@
 // in how they find the survivors' replicas, and in how they apply this decision.
 import type { Configuration } from "@dt/raft";
 
-/** From this feature level, every leader of the config group can abandon nodes through consensus. */
-export const ABANDON_LEVEL = 6;
-
 type Voters = Pick<Configuration, "voters" | "nextVoters" | "witnesses">;
 
 /** The surviving replica from which a group would continue. */

@@ -1,16 +1,9 @@
 import { ByteWriter } from "@dt/codec";
 import { type KvStateMachine } from "@dt/kv";
 import { historyTerm } from "@dt/raft/internal";
-import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn } from "@dt/kv/internal";
-import { ServerError } from "../errors.ts";
-import {
-  decodeGroupEntry,
-  encodeGroupEntry,
-  groupIdOf,
-  groupKey,
-  GROUPS,
-  type GroupEntry,
-} from "../metadata/group-entry.ts";
+import { DIRECTORY_KINDS, encodePut, EntryKind } from "@dt/kv/internal";
+import { encodeGroupEntry, groupKey, GROUPS, type GroupEntry } from "../metadata/group-entry.ts";
+import { decodeGroups, validGroups } from "../metadata/valid-groups.ts";
 import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
 import { isWitnessEntry } from "../witness/witness-entry.ts";
 
@@ -27,16 +20,11 @@ export function isMetadataEntry(bizType: number, payload: Buffer): boolean {
 
 /** Every valid group entry of the cluster metadata, removed ones included, with its wanted replica count filled in. */
 export function groupEntriesIn(directory: KvStateMachine["directory"]): Map<number, GroupEntry> {
-  const wanted = wantedReplicasIn(directory);
-  const entries = new Map<number, GroupEntry>();
-  for (const value of valuesIn(directory, GROUPS)) {
-    const groupId = groupIdOf(value.key) ?? 0;
-    const entry = decodeGroupEntry(groupId, value.copyValue());
-    if (!(entry instanceof ServerError)) {
-      entries.set(groupId, { ...entry, replicas: wanted.get(groupId) });
-    }
-  }
-  return entries;
+  const groups = validGroups(decodeGroups(directory));
+  const wanted = wantedReplicasIn(directory, groups);
+  return new Map(
+    groups.map(({ groupId, entry }) => [groupId, { ...entry, replicas: wanted.get(groupId) }]),
+  );
 }
 
 /**

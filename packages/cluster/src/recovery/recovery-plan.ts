@@ -19,6 +19,7 @@ import {
 } from "@dt/raft-log-file/internal";
 import { formatAddress } from "../address.ts";
 import { argumentError } from "../errors.ts";
+import { ABANDON_LEVEL } from "../feature-levels.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, PARTITION_KIND } from "../metadata/names.ts";
@@ -30,7 +31,6 @@ import { requireQueue, useKind, type OfflineOptions } from "./offline-kinds.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 import { recoveredEntry, restartedEntry } from "./recovered-groups.ts";
 import {
-  ABANDON_LEVEL,
   ascending,
   mustForce,
   planGroup,

@@ -14,9 +14,9 @@ import * as z from "zod";
 import { askNodes, connectWithin } from "../admin/node-reports.ts";
 import { callerOf, type AuditTrail } from "../audit/audit-trail.ts";
 import { RECOVER_COMMAND } from "../commands.ts";
-import { ServerError } from "../errors.ts";
 import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
-import type { MetadataSource } from "../metadata/local-metadata.ts";
+import type { LocalMetadata } from "../metadata/local-metadata.ts";
+import { wantedGroups } from "../metadata/valid-groups.ts";
 import type { ClusterSecurity } from "../node/node-options.ts";
 import { MEMBERS } from "../node/stored-members.ts";
 import {
@@ -78,7 +78,7 @@ const RESPONSE_MS = 2000;
 export interface SurvivorParts extends AbandonmentParts {
   readonly raft: RaftServer;
   readonly reconciler: GroupReconciler;
-  readonly source: MetadataSource;
+  readonly source: LocalMetadata;
   readonly security: ClusterSecurity;
   readonly audit: AuditTrail | null;
   readonly directory: DataDirectory;
@@ -236,10 +236,7 @@ function describeGroups({
       .reports()
       .filter(({ phase }) => phase !== "left" && phase !== "removing")
       .map(({ groupId, incarnation, kind, phase }) => ({ groupId, incarnation, kind, phase })),
-    groups: [...source.entries()].flatMap(([groupId, { entry }]) => {
-      if (entry instanceof ServerError || entry.state === "removed") {
-        return [];
-      }
+    groups: wantedGroups(source.groups()).map(({ groupId, entry }) => {
       const { incarnation, kind, topic } = entry;
       return {
         groupId,

@@ -55,7 +55,7 @@ export function isDirectoryCommand(command: number): boolean {
 export const DIRECTORY_KINDS = 16;
 /** The feature level that enables cluster metadata entries and their snapshot section. */
 export const DIRECTORY_LEVEL = 1;
-/** The feature level that enables the history. */
+/** The feature level that enables the key history. */
 export const HISTORY_LEVEL = 1;
 /** The feature level that enables values larger than 1 MiB. */
 export const LARGE_VALUE_LEVEL = 1;
@@ -67,6 +67,8 @@ export const TXN_LEVEL = 1;
 export const TXN_WORK_LEVEL = 2;
 /** The feature level that enables leases of more than 366 days in a flat store. */
 export const LONG_LEASE_LEVEL = 2;
+/** The feature level from which a new history keeps the revisions of a flat store below 10^14. */
+export const SHORT_REVISIONS_LEVEL = 6;
 
 /** Read flag: any replica may respond from its local state. */
 export const FLAG_STALE = 1;

@@ -1,4 +1,5 @@
 import type { KvClient } from "../client/kv-client.ts";
+import { listEntries } from "../client/list-entries.ts";
 import type { KvKey } from "../command/read/list.ts";
 import { ReleaseKeys, RELEASES_ROOT } from "./records/release-keys.ts";
 
@@ -31,13 +32,8 @@ export async function listNamespaces(kv: KvClient, prefix: string = ""): Promise
 
 export async function childrenOf(kv: KvClient, directory: string): Promise<KvKey[]> {
   const children: KvKey[] = [];
-  for (let startAfter = ""; ;) {
-    const { entries, hasMore } = await kv.listKeys(directory, { startAfter });
-    children.push(...entries);
-    const last = entries.at(-1);
-    if (!hasMore || last === undefined) {
-      return children;
-    }
-    startAfter = last.key;
+  for await (const child of listEntries((startAfter) => kv.listKeys(directory, { startAfter }))) {
+    children.push(child);
   }
+  return children;
 }

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
+  backoffMs,
   ignore,
   is,
   isError,
@@ -398,7 +399,7 @@ export class Settings<T> {
     this.#setProblem(this.#withUnpublished(problem, content.releases));
     const { retryMs } = this.#loader;
     if (mustRetry && retryMs !== undefined) {
-      const delayMs = Math.min(retryMs * 2 ** this.#failures++, Math.max(retryMs, MAX_RETRY_MS));
+      const delayMs = backoffMs(++this.#failures, retryMs, Math.max(retryMs, MAX_RETRY_MS));
       const retry = (): void => void (this.#closing.signal.aborted || this.#load());
       this.#retry = setTimeout(retry, delayMs).unref();
     }

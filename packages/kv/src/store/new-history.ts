@@ -1,10 +1,10 @@
+import { SHORT_REVISIONS_LEVEL } from "../command/numbers.ts";
 import type { Tree } from "./tree.ts";
 
 /** `perMs` is more writes than a store sustains. `max` leaves room for further writes after a wrong clock. */
 const LONG_REVISIONS = { epochMs: 0, perMs: 1000, max: 2 ** 52 };
 /** For the etcd store, whose Lua clients print only 14 digits. */
 const SHORT_REVISIONS = { epochMs: Date.UTC(2026, 0), perMs: 100, max: 9e13 };
-const SHORT_REVISIONS_LEVEL = 6;
 /** Revisions that are less than this behind the clock show that the clock is wrong, or has been. */
 const MIN_CLOCK_DISTANCE_MS = 1000;
 /** The jump without a usable clock: more writes than are likely to be lost. */

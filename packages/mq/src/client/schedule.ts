@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { is, messageOf } from "@dt/codec/internal";
+import { backoffMs, is, messageOf } from "@dt/codec/internal";
 import { checker, MqError } from "../errors.ts";
 import { Occurrence } from "../schedule/occurrence.ts";
 import { isAhead, rewind, startAt, Timetable, type Progress } from "../schedule/timetable.ts";
@@ -172,7 +172,7 @@ export class Schedule implements AsyncDisposable {
         } catch (error) {
           this.#topics.forget(this.#topic);
           this.#report(error);
-          waitMs = Math.min(500 * 2 ** failures++, MAX_RETRY_MS);
+          waitMs = backoffMs(++failures, 500, MAX_RETRY_MS);
         }
       }
       // Only `close` rejects the wait.

@@ -1,10 +1,9 @@
 import { is } from "@dt/codec/internal";
 import type { BytesInput } from "../batch/batch-writer.ts";
-import { HISTORY_LEVEL, MqCommand } from "../command/numbers.ts";
+import { JOB_HISTORY_LEVEL, MqCommand, SCHEDULE_LEVEL } from "../command/numbers.ts";
 import {
   decodeMessage,
   MISSED_POLICIES,
-  SCHEDULE_LEVEL,
   type EncodedMessage,
   type ListedSchedule,
   type ScheduledMessage,
@@ -158,9 +157,12 @@ export class StoredSchedules {
   }
 
   async #call<T>(request: ScheduleRequest): Promise<T> {
-    const options = callAtLevel(request.action === "setExtended" ? HISTORY_LEVEL : SCHEDULE_LEVEL, {
-      idempotent: request.action !== "remove",
-    });
+    const options = callAtLevel(
+      request.action === "setExtended" ? JOB_HISTORY_LEVEL : SCHEDULE_LEVEL,
+      {
+        idempotent: request.action !== "remove",
+      },
+    );
     const { schedules } = MqCommand;
     const decode = decodeJson<T | null>;
     const response = await this.#channel.call(

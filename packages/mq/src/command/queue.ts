@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import type { ByteWriter } from "@dt/codec";
 import { is, type Rule, type Rules, tryParseJson } from "@dt/codec/internal";
 import { HISTORY_NAME } from "../history.ts";
-import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "./numbers.ts";
+import { CONTROL_LEVEL, JOB_HISTORY_LEVEL, MqCommand } from "./numbers.ts";
 import { decodeWhole, JOB_STATES, MAX_PAUSE_MS, readList, type JobStatus } from "./work.ts";
 
 /*
@@ -273,7 +273,7 @@ const NEWER_OPS: ReadonlySet<QueueOp> = new Set([
 /** The feature level that proves a server's support of a request. */
 export function levelOf(request: QueueRequest): number {
   const keepsFinished = request.op === "configure" && request.settings.keepFinishedMs !== undefined;
-  return keepsFinished || NEWER_OPS.has(request.op) ? HISTORY_LEVEL : CONTROL_LEVEL;
+  return keepsFinished || NEWER_OPS.has(request.op) ? JOB_HISTORY_LEVEL : CONTROL_LEVEL;
 }
 
 /** Lets a client name the progress that it knows in a few bytes. */

@@ -1,5 +1,3 @@
-/** The feature level of the config group from which all nodes send stored schedules. */
-export const SCHEDULE_LEVEL = 3;
 export const MISSED_POLICIES = ["latest", "all", "skip"] as const;
 /** The limit for a message's key, value and headers. Each occurrence rewrites them in the cluster metadata. */
 export const MAX_SCHEDULE_BYTES = 16 << 10;

@@ -7,7 +7,7 @@ import {
 } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
-import { EXPIRY_LEVEL, MqCommand } from "../command/numbers.ts";
+import { DELETE_OFFSETS_LEVEL, EXPIRY_LEVEL, MqCommand } from "../command/numbers.ts";
 import { rejectRequest } from "../rejection.ts";
 import { overBudget } from "../server/resources.ts";
 import type { TopicSource } from "../server/topic-commands.ts";
@@ -17,12 +17,7 @@ import type { ClassicRequest } from "./classic-requests.ts";
 import { compactGeneration } from "./compact-generation.ts";
 import { ConsumerGroup, FORGET_AFTER_MS } from "./consumer-group.ts";
 import type { CoordinatorState } from "./coordinator-state.ts";
-import {
-  DELETE_OFFSETS_LEVEL,
-  GROUP_CHANGE,
-  type GroupChange,
-  type GroupOutcome,
-} from "./group-entry.ts";
+import { GROUP_CHANGE, type GroupChange, type GroupOutcome } from "./group-entry.ts";
 import { checkRequest } from "./group-check.ts";
 import {
   encodeJson,

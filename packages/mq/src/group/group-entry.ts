@@ -5,9 +5,6 @@ import type { GroupMember, GroupPosition } from "./consumer-group.ts";
 /** The only entry type: a `GroupChange` as JSON. */
 export const GROUP_CHANGE = 1;
 
-/** The feature level that the change `deleteOffsets` requires. */
-export const DELETE_OFFSETS_LEVEL = 2;
-
 type Topics = readonly (readonly [string, number])[];
 
 /** An entry in a coordinator's log. */

@@ -13,7 +13,7 @@ const NOTE_KINDS = [
   "cancel",
   "finished",
 ] as const;
-/** The number of kinds at `CONTROL_LEVEL`. The others require `HISTORY_LEVEL`, and store no floor. */
+/** The number of kinds at `CONTROL_LEVEL`. The others require `JOB_HISTORY_LEVEL`, and store no floor. */
 const FIRST_KINDS = 4;
 export type NoteKind = (typeof NOTE_KINDS)[number];
 

@@ -2,9 +2,6 @@ import { ByteReader, ByteWriter } from "@dt/codec";
 import { readRanges, writeRanges, type DelayedRange } from "./delayed-range.ts";
 import { readControl, writeControl, type ControlChange } from "./queue-control.ts";
 
-/** The feature level at which a change may have an extension. */
-export const EXTENSION_LEVEL = 2;
-
 /** A job that is leased to a worker or waiting for its due time. */
 export interface OpenJob {
   /** The number of delivery attempts. It also identifies the current lease. */

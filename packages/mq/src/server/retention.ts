@@ -1,5 +1,5 @@
+import { EXTENSION_LEVEL } from "../command/numbers.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
-import { EXTENSION_LEVEL } from "../partition/work-change.ts";
 import { firstUndelivered, firstUnfinished, PLACEHOLDER_QUEUE } from "../partition/work-queues.ts";
 import type { PartitionOptions } from "./partition-options.ts";
 

@@ -1,5 +1,5 @@
 import { definedFields, warnOfUnknown, type OptionNames } from "@dt/codec/internal";
-import { CONFIG_GROUP_ID, ServerError, ClusterAdmin, type ClusterAdminOptions } from "@dt/cluster";
+import { CONFIG_GROUP_ID, ClusterAdmin, type ClusterAdminOptions } from "@dt/cluster";
 import {
   countReplicas,
   DEFAULT_REPLICAS,
@@ -11,10 +11,13 @@ import {
   addPlacedGroups,
   ADMIN_TIMEOUT_MS,
   retryUntil,
+  validGroups,
+  wantedGroups,
   whenSupported,
 } from "@dt/cluster/internal";
 import type { ByteWriter } from "@dt/codec";
 import { KvClient, type KvNode } from "@dt/kv";
+import { listEntries } from "@dt/kv/internal";
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import { decodeSummary, WITH_DISK, type PartitionSummary } from "../command/describe.ts";
@@ -136,23 +139,20 @@ export class TopicAdmin {
     // One extra entry shows whether there are more.
     const pageSize = wanted === "" && limit < PAGE_SIZE ? limit + 1 : PAGE_SIZE;
     const topics: ListedTopic[] = [];
-    for (let startAfter: string | undefined; ;) {
-      const page = await this.#tree.list(TOPICS, { startAfter, limit: pageSize });
-      for (const { key, node } of page.entries) {
-        const name = key.slice(TOPICS.length + 1);
-        const listed = name.toLowerCase().includes(wanted) ? toListed(name, node) : null;
-        if (listed !== null && topics.length === limit) {
-          return { topics: await this.#withReplicas(topics), hasMore: true };
-        }
-        if (listed !== null) {
-          topics.push(listed);
-        }
+    const entries = listEntries((startAfter) =>
+      this.#tree.list(TOPICS, { startAfter, limit: pageSize }),
+    );
+    for await (const { key, node } of entries) {
+      const name = key.slice(TOPICS.length + 1);
+      const listed = name.toLowerCase().includes(wanted) ? toListed(name, node) : null;
+      if (listed !== null && topics.length === limit) {
+        return { topics: await this.#withReplicas(topics), hasMore: true };
       }
-      startAfter = page.entries.at(-1)?.key;
-      if (!page.hasMore || startAfter === undefined) {
-        return { topics: await this.#withReplicas(topics), hasMore: false };
+      if (listed !== null) {
+        topics.push(listed);
       }
     }
+    return { topics: await this.#withReplicas(topics), hasMore: false };
   }
 
   /** Describes a topic. Rejects with DT_MQ_TOPIC_UNKNOWN, or with DT_MQ_TOPIC_INVALID if its entry is invalid. */
@@ -171,10 +171,8 @@ export class TopicAdmin {
     const wanted = await this.#cluster.groups.wantedReplicas(listed);
     const nodes = new Set(members.map(({ nodeId }) => nodeId));
     const counts = new Map<number, number>();
-    for (const { groupId, entry } of listed) {
-      if (!(entry instanceof ServerError)) {
-        counts.set(groupId, countReplicas(entry.members, [], nodes));
-      }
+    for (const { groupId, entry } of validGroups(listed)) {
+      counts.set(groupId, countReplicas(entry.members, [], nodes));
     }
     return topics.map((topic) => {
       const { entry } = topic;
@@ -613,12 +611,8 @@ export class TopicAdmin {
       // Another caller has finished the removal. The listed groups may belong to a new topic with that name.
       return;
     }
-    const own = listed.filter(
-      ({ entry }) =>
-        !(entry instanceof ServerError) &&
-        entry.kind === PARTITION_KIND &&
-        entry["topic"] === name &&
-        entry.state === "wanted",
+    const own = wantedGroups(listed).filter(
+      ({ entry }) => entry.kind === PARTITION_KIND && entry["topic"] === name,
     );
     await this.#discard(own.map(({ groupId }) => groupId));
     await this.#cluster.groups.forgetDeleted(listed);

@@ -5,9 +5,6 @@
 /** The least number of terms that a new history skips. It exceeds what the lost members can have reached without the survivors. */
 export const FORCED_TERMS = 1000;
 
-/** The feature level from which state machines may act on a new history. */
-export const NEW_HISTORY_LEVEL = 5;
-
 /** The entry at which a state machine is told about a new history. */
 export interface HistoryStart {
   readonly index: number;

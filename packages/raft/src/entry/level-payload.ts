@@ -8,15 +8,21 @@
  * - 2: `dt/kv` limits the keys that one request of transactions scans, and its flat stores accept leases of more than 366
  *   days. `dt/mq` adds compacted topics, retries of dead letters and the deletion of committed offsets. It extends the entries
  *   and snapshots of work queues with ranges of delayed jobs, lease states, cancellations and counters.
- * - 3: the additions since release 2cc2ba62, which docs/operations/upgrade.md lists.
- * - 4: the additions since release b04252e8, which that page lists too.
- * - 5: the additions since release cddabb38. State machines act on the start of a new history; see core/history.ts.
- * - 6: the additions since release 715ebb5a. A new history keeps the revisions of a flat store below 10^14.
+ * - 3: `dt/mq` adds stored schedules, queue controls, priorities, unique jobs, progress and results.
+ * - 4: `dt/mq` adds finished jobs, debouncing and the cancellation of running jobs. `dt/service` adds checked inputs.
+ * - 5: state machines act on the start of a new history; see core/history.ts. `dt/mq` frees the expired files of quiet
+ *   topics, and the offsets of deleted ones. `dt/service` adds rules for SQL.
+ * - 6: a new history keeps the revisions of a flat store below 10^14. `dt/cluster` adds creation terms, and abandons nodes
+ *   through consensus. `dt/service` adds exact imports.
  *   The snapshots of partitions must stay as at level 5, because backups label them so.
  */
 export const KNOWN_LEVEL = 6;
 /** The feature level that witnesses require. Older members assume that every voter has a log. */
 export const WITNESS_LEVEL = 1;
+/** The feature level from which state machines may act on a new history. */
+export const NEW_HISTORY_LEVEL = 5;
+/** Below this feature level, a node may return to 0.4.0, which does not start with a reported gap that no member can fill. */
+export const GAP_LEVEL = 5;
 
 /** The payload of a LEVEL entry. All replicas use feature level `level` from that entry on. */
 export interface LevelPayload {

@@ -2,7 +2,6 @@ import type { Configuration } from "../core/membership/membership.ts";
 import type { NodeId } from "../core/message.ts";
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
-import type { RaftError } from "../errors.ts";
 
 /**
  * Why a witness does not vote for this node. `behind`: another replica may have acknowledged entries that this one
@@ -80,48 +79,51 @@ function roleName(role: Role): RoleName {
   }
 }
 
-const LED = { leaderlessMs: 0, witnessFault: "" } as const;
+/** The part of the status that the core does not know. */
+type HostStatus = Pick<
+  Required<GroupStatus>,
+  | "groupId"
+  | "appliedIndex"
+  | "pendingProposals"
+  | "pendingReads"
+  | "snapshot"
+  | "leaderlessMs"
+  | "witnessFault"
+  | "level"
+  | "hookFailures"
+  | "divergedIndex"
+  | "stoppedCode"
+>;
 
-export function describeStatus(
-  groupId: number,
-  core: RaftCore,
-  appliedIndex: number,
-  pendingProposals: number,
-  stopped: RaftError | null,
-  level = 0,
-  hookFailures = 0,
-  pendingReads = 0,
-  snapshot: GroupStatus["snapshot"] = null,
-  leaderless: Pick<GroupStatus, "leaderlessMs" | "witnessFault"> = LED,
-  divergedIndex = 0,
-): GroupStatus {
+export function describeStatus(core: RaftCore, host: HostStatus): GroupStatus {
   return {
-    groupId,
+    groupId: host.groupId,
     nodeId: core.id,
     role: roleName(core.role),
     term: core.term,
     leaderId: core.leaderId,
     commitIndex: core.commitIndex,
     heardCommitIndex: core.heardCommit.index,
-    appliedIndex,
+    appliedIndex: host.appliedIndex,
     lastIndex: core.lastIndex,
     durableIndex: core.durableIndex,
-    pendingProposals,
-    pendingReads,
-    snapshot,
+    pendingProposals: host.pendingProposals,
+    pendingReads: host.pendingReads,
+    snapshot: host.snapshot,
     configuration: core.configuration,
     progress: core.progress().map(({ id, matchIndex }) => ({ nodeId: id, matchIndex })),
     degradedMs: core.aloneMs,
     // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
     aloneMs: core.aloneMs,
-    ...leaderless,
+    leaderlessMs: host.leaderlessMs,
+    witnessFault: host.witnessFault,
     lastTimestampMs: core.lastStampMs,
     // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
     lastStampMs: core.lastStampMs,
     isRemoved: core.isRemoved,
-    level,
-    hookFailures,
-    divergedIndex,
-    stoppedCode: stopped?.code ?? "",
+    level: host.level,
+    hookFailures: host.hookFailures,
+    divergedIndex: host.divergedIndex,
+    stoppedCode: host.stoppedCode,
   };
 }

@@ -690,19 +690,19 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       this.#parts;
     const newest = snapshots?.newest ?? null;
     const { leaderlessMs } = availability;
-    return describeStatus(
-      this.groupId,
-      core,
-      applies.appliedIndex,
-      proposals.count,
-      this.stopped,
-      applies.level,
-      hooks?.failures,
-      reads.queue.count,
-      newest === null ? null : { index: newest.index, timestampMs: newest.timestampMs },
-      { leaderlessMs, witnessFault: leaderlessMs === 0 ? "" : witnesses().faultFor(core) },
-      this.#parts.inspector.divergedIndex,
-    );
+    return describeStatus(core, {
+      groupId: this.groupId,
+      appliedIndex: applies.appliedIndex,
+      pendingProposals: proposals.count,
+      pendingReads: reads.queue.count,
+      snapshot: newest === null ? null : { index: newest.index, timestampMs: newest.timestampMs },
+      leaderlessMs,
+      witnessFault: leaderlessMs === 0 ? "" : witnesses().faultFor(core),
+      level: applies.level,
+      hookFailures: hooks?.failures ?? 0,
+      divergedIndex: this.#parts.inspector.divergedIndex,
+      stoppedCode: this.stopped?.code ?? "",
+    });
   }
 
   /** Called by the transport; see `TransportReceiver`. */

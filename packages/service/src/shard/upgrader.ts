@@ -1,4 +1,5 @@
 import type { LeaderTasks, LeaderTerm } from "@dt/cluster/internal";
+import { CHECKED_LEVEL } from "../replica/backend.ts";
 import { CHECKED, EFFECTS, Fit, hasSame, isMethod, isMigration } from "../replica/capabilities.ts";
 import { DECLINED, encodeJson, EntryKind, failureOf, type Upgrade } from "../replica/entries.ts";
 import { migrationMs } from "./long-work.ts";
@@ -10,8 +11,6 @@ import type { ShardContext } from "./shard-context.ts";
 const POLL_MS = 1000;
 /** A migration that failed is tried again after this time, because the data may have been corrected. */
 const RETRY_MS = 30_000;
-/** An operator sets a lower `maxLevel` to keep a downgrade to 0.3.0 possible, which checked inputs would prevent. */
-const CHECKED_LEVEL = 4;
 
 /** Enables the log format, the migrations and the methods of this version, each with an entry. Works only on the leader. */
 export class Upgrader {

@@ -1,4 +1,5 @@
 import type { KvClient } from "../../client/kv-client.ts";
+import { listEntries } from "../../client/list-entries.ts";
 import type { KvNode } from "../../command/node-record.ts";
 import { KvError } from "../../errors.ts";
 import { UNASSIGNED } from "../records/assignment.ts";
@@ -26,27 +27,21 @@ export async function listInstances(
 ): Promise<ListedInstance[]> {
   const assignment: Assignment = current === null ? UNASSIGNED : readChange(keys.current, current);
   const listed: ListedInstance[] = [];
-  for (let startAfter = ""; ;) {
-    const { entries, hasMore } = await kv.list(keys.instances, { startAfter });
-    for (const { key, node } of entries) {
-      const report = orDamage(() => readInstance(key, node));
-      if (report instanceof KvError) {
-        listed.push({ node, instance: report });
-      } else {
-        const due = resolveRelease(keys.namespace, assignment, report);
-        const isRecent = node.modRevision > (current?.modRevision ?? 0);
-        listed.push({
-          node,
-          instance: { ...report, due, status: statusOf(report, due, isRecent) },
-        });
-      }
+  const entries = listEntries((startAfter) => kv.list(keys.instances, { startAfter }));
+  for await (const { key, node } of entries) {
+    const report = orDamage(() => readInstance(key, node));
+    if (report instanceof KvError) {
+      listed.push({ node, instance: report });
+    } else {
+      const due = resolveRelease(keys.namespace, assignment, report);
+      const isRecent = node.modRevision > (current?.modRevision ?? 0);
+      listed.push({
+        node,
+        instance: { ...report, due, status: statusOf(report, due, isRecent) },
+      });
     }
-    const last = entries.at(-1);
-    if (!hasMore || last === undefined) {
-      return listed;
-    }
-    startAfter = last.key;
   }
+  return listed;
 }
 
 /** Whether a rolling release can wait for the instance. */

@@ -3,13 +3,8 @@ import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import { retryUntil } from "@dt/cluster/internal";
 import type { IncomingRequest } from "@dt/rpc";
 import * as z from "zod";
-import { HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
-import {
-  decodeMessage,
-  MAX_SCHEDULE_BYTES,
-  SCHEDULE_LEVEL,
-  type ListedSchedule,
-} from "../../command/schedules.ts";
+import { JOB_HISTORY_LEVEL, MqCommand, SCHEDULE_LEVEL } from "../../command/numbers.ts";
+import { decodeMessage, MAX_SCHEDULE_BYTES, type ListedSchedule } from "../../command/schedules.ts";
 import { encodeJson, readJson } from "../../group/group-request.ts";
 import { rejectBelowLevel, rejectRequest, type RejectionCode } from "../../rejection.ts";
 import { isInterval, startAt, Timetable } from "../../schedule/timetable.ts";
@@ -62,7 +57,7 @@ function readRequest(body: Buffer, start: number, end: number): z.output<typeof 
 }
 
 function levelOf({ cron, overlap }: z.output<typeof DEFINITION>): number {
-  return overlap !== undefined || isInterval(cron) ? HISTORY_LEVEL : SCHEDULE_LEVEL;
+  return overlap !== undefined || isInterval(cron) ? JOB_HISTORY_LEVEL : SCHEDULE_LEVEL;
 }
 
 class ScheduleHandler {

@@ -1,7 +1,7 @@
 import { encodeNothing } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import { isDtError, Status, type Decode } from "@dt/rpc";
-import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
+import { CONTROL_LEVEL, JOB_HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
 import {
   levelOf,
   limitsOf,
@@ -32,7 +32,7 @@ export function callAtLevel(
     toError(cause) {
       const { status, remoteCode } = cause;
       // Version 0.3.0 knows the commands, but not their newer operations.
-      const isNewer = level >= HISTORY_LEVEL && remoteCode === "DT_MQ_REQUEST_MALFORMED";
+      const isNewer = level >= JOB_HISTORY_LEVEL && remoteCode === "DT_MQ_REQUEST_MALFORMED";
       return isNewer || status === Status.notSupported || remoteCode === "DT_MQ_LEVEL"
         ? new MqError({ code: "DT_MQ_LEVEL", reason: levelReason(level) }, { cause })
         : toMqError(cause);

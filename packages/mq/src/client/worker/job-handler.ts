@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { messageOf } from "@dt/codec/internal";
+import { backoffMs, messageOf } from "@dt/codec/internal";
 import { JobHeader } from "../../batch/job-headers.ts";
 import { MqError } from "../../errors.ts";
 import type { Attempt } from "./attempt.ts";
@@ -129,7 +129,8 @@ export class JobHandler {
     const { retryMs = this.#options.retryMs } = own;
     // The worker's limit does not shorten the delay that a job has asked for.
     const maxRetryMs = own.maxRetryMs ?? Math.max(this.#options.maxRetryMs, own.retryMs ?? 0);
-    return Math.min(retryMs * 2 ** Math.min(tries - 1, 32), maxRetryMs);
+    // At most 32 doublings, so that a `retryMs` of 0 is never multiplied by Infinity.
+    return backoffMs(Math.min(tries, 33), retryMs, maxRetryMs);
   }
 
   async #lastReason(attempt: Attempt, message: ReceivedMessage): Promise<string> {

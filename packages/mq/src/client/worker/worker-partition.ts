@@ -1,5 +1,5 @@
 import { RaftClient } from "@dt/raft";
-import { CONTROL_LEVEL, HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
+import { CONTROL_LEVEL, JOB_HISTORY_LEVEL, MqCommand } from "../../command/numbers.ts";
 import { decodeJobList } from "../../command/queue.ts";
 import {
   decodeGiven,
@@ -174,7 +174,7 @@ export class WorkerPartition implements MessageSource {
   /** Resolves with the offsets of the canceled jobs that are still running, when there are others than `known` or after some seconds. */
   canceled(known: readonly number[], signal: AbortSignal): Promise<number[]> {
     const request = { op: "canceled", queue: this.queue, known };
-    const options = callAtLevel(HISTORY_LEVEL, {
+    const options = callAtLevel(JOB_HISTORY_LEVEL, {
       idempotent: true,
       signal,
       timeoutMs: WAIT_MS + RESPONSE_MS,

@@ -15,6 +15,7 @@
 // reads the partition once more for every two million new keys. It rewrites Snappy and LZ4 batches as gzip. A failed pass is
 // logged and retried after a minute. That delay doubles with each failure, up to 6 hours.
 import { setTimeout as sleep } from "node:timers/promises";
+import { backoffMs } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import { memoryBudget } from "@dt/rpc";
 import { hasOnlyTombstones } from "../../batch/check-batch.ts";
@@ -240,8 +241,7 @@ export class Compactor {
     } catch (error) {
       this.#last = { index, error: error as Error };
       if (term === this.#term) {
-        this.#retryAtMs =
-          performance.now() + Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** this.#failures++);
+        this.#retryAtMs = performance.now() + backoffMs(++this.#failures, RETRY_MS, MAX_RETRY_MS);
         this.#report(error);
       }
     } finally {

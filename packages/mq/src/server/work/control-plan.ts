@@ -4,7 +4,7 @@
 // Last errors, progress and results are notes that travel with a worker's `settle` request. Each kind has a size limit, at
 // which all replicas evict the same notes. A postponed delivery still increments the delivery count, which identifies the
 // lease. The job has a second count, which the worker subtracts.
-import { CONTROL_LEVEL, HISTORY_LEVEL } from "../../command/numbers.ts";
+import { CONTROL_LEVEL, JOB_HISTORY_LEVEL } from "../../command/numbers.ts";
 import { DEFAULT_SETTINGS, type FinishedState, type StoredSettings } from "../../command/queue.ts";
 import { bitOf, wordOf } from "../../partition/offset-set.ts";
 import {
@@ -28,7 +28,7 @@ const MAX_STARTS = 100_000;
 export class ControlPlan {
   /** False below `CONTROL_LEVEL`, where nothing may change. */
   readonly isEnabled: boolean;
-  /** False below `HISTORY_LEVEL`, where the notes of that level are left out. */
+  /** False below `JOB_HISTORY_LEVEL`, where the notes of that level are left out. */
   readonly #hasHistoryLevel: boolean;
   /** The running jobs that this plan has canceled. */
   readonly #canceled = new Set<number>();
@@ -46,7 +46,7 @@ export class ControlPlan {
   constructor(stored: QueueControl | null, nowMs: number, level: number) {
     // A restored backup can have a control before its group reaches the level.
     this.isEnabled = level >= CONTROL_LEVEL || stored !== null;
-    this.#hasHistoryLevel = level >= HISTORY_LEVEL;
+    this.#hasHistoryLevel = level >= JOB_HISTORY_LEVEL;
     this.#stored = stored;
     this.#nowMs = nowMs;
     this.#settings = stored?.settings ?? DEFAULT_SETTINGS;
@@ -87,7 +87,7 @@ export class ControlPlan {
     }
   }
 
-  /** Does nothing below `HISTORY_LEVEL`. */
+  /** Does nothing below `JOB_HISTORY_LEVEL`. */
   noteNext(offset: number, text: string): void {
     this.note("next", offset, this.#hasHistoryLevel ? text : undefined);
   }
@@ -121,7 +121,7 @@ export class ControlPlan {
     return stored?.text === `final ${tries}` || this.#final.has(offset);
   }
 
-  /** Marks a running job. Requires `HISTORY_LEVEL`. */
+  /** Marks a running job. Requires `JOB_HISTORY_LEVEL`. */
   cancel(offset: number): void {
     this.#canceled.add(offset);
     this.note("cancel", offset, "");

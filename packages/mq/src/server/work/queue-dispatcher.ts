@@ -1,7 +1,7 @@
 import { failRequest, RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
-import { EntryKind, HISTORY_LEVEL } from "../../command/numbers.ts";
+import { EntryKind, EXTENSION_LEVEL, JOB_HISTORY_LEVEL } from "../../command/numbers.ts";
 import { encodeOffset } from "../../command/offset.ts";
 import {
   encodeGiven,
@@ -12,7 +12,7 @@ import {
   type TakeRequest,
 } from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
-import { encodeWorkChange, EXTENSION_LEVEL } from "../../partition/work-change.ts";
+import { encodeWorkChange } from "../../partition/work-change.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import { isAbandoned, type WorkQueue } from "../../partition/work-queues.ts";
 import { required } from "../../required.ts";
@@ -188,7 +188,7 @@ export class QueueDispatcher {
     const nowMs = this.#partition.timeMs();
     for (;;) {
       const queue = this.#currentQueue();
-      if (this.#level < HISTORY_LEVEL) {
+      if (this.#level < JOB_HISTORY_LEVEL) {
         this.#level = this.#group.status().level ?? 0;
       }
       // A restored backup can have ranges before its group reaches the level.

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { IncomingRequest } from "@dt/rpc";
+import { EXTENSION_LEVEL } from "../../command/numbers.ts";
 import {
   DEFAULT_SETTINGS,
   encodeJobList,
@@ -13,7 +14,6 @@ import {
 import { JOB_STATES, type JobStatus } from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
 import { historyName, historyTermOf, offsetsFrom } from "../../history.ts";
-import { EXTENSION_LEVEL } from "../../partition/work-change.ts";
 import {
   isReserved,
   isTentative,

@@ -1,6 +1,6 @@
 import { failRequest } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { EntryKind, MqCommand } from "../../command/numbers.ts";
+import { EntryKind, EXTENSION_LEVEL, MqCommand } from "../../command/numbers.ts";
 import { readQueueRequest } from "../../command/queue.ts";
 import {
   encodeJobReply,
@@ -15,7 +15,6 @@ import {
 } from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
 import { describeQueues } from "../../partition/queue-description.ts";
-import { EXTENSION_LEVEL } from "../../partition/work-change.ts";
 import { isReserved, isTentative, MAX_QUEUES, RETRIED_QUEUE } from "../../partition/work-queues.ts";
 import { OffsetProposal } from "../offset-proposal.ts";
 import type { ServedPartition } from "../served-partition.ts";

@@ -455,7 +455,7 @@ export class WorkPlan {
 
   /**
    * Cancels the messages that are unfinished jobs. Returns their number, or null at the limit. Running jobs are left out,
-   * unless `withRunning` is set, which requires `HISTORY_LEVEL`.
+   * unless `withRunning` is set, which requires `JOB_HISTORY_LEVEL`.
    */
   cancel(messages: readonly JobMessage[], withRunning: boolean = false): number | null {
     const mayEnd = ({ offset }: JobMessage): boolean =>

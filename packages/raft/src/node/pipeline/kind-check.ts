@@ -1,7 +1,7 @@
 import type { EntryBatch } from "../../entry/entry-batch.ts";
-import { NEW_HISTORY_LEVEL, startsHistory } from "../../core/history.ts";
+import { startsHistory } from "../../core/history.ts";
 import { recordTimestamp } from "../../entry/record.ts";
-import { KNOWN_LEVEL, type LevelPayload } from "../../entry/level-payload.ts";
+import { KNOWN_LEVEL, NEW_HISTORY_LEVEL, type LevelPayload } from "../../entry/level-payload.ts";
 import { RaftError } from "../../errors.ts";
 import type { KindChecker } from "./entry-cursor.ts";
 import type { SessionStage } from "../sessions/session-stage.ts";

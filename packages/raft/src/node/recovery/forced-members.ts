@@ -12,10 +12,11 @@ import type { Write } from "../../core/output.ts";
 import { singleEntry } from "../../entry/batch-builder.ts";
 import { ConfigKind, encodeConfigPayload, type Member } from "../../entry/config-payload.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
+import { NEW_HISTORY_LEVEL } from "../../entry/level-payload.ts";
 import { EntryType } from "../../entry/record.ts";
 import { RaftError } from "../../errors.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
-import { FORCED_TERMS, historyTerm, NEW_HISTORY_LEVEL } from "../../core/history.ts";
+import { FORCED_TERMS, historyTerm } from "../../core/history.ts";
 
 export { FORCED_TERMS };
 

@@ -2,6 +2,7 @@ import { isJoint, isMemberOf } from "../../core/membership/membership.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
+import { GAP_LEVEL } from "../../entry/level-payload.ts";
 import { RaftError } from "../../errors.ts";
 import type { InspectReply } from "../../gen/raft.ts";
 import { type DamagedRange, isDamage } from "../../log/raft-log.ts";
@@ -21,8 +22,6 @@ const PERMISSION_LASTS = 5;
 const UNOPENED_SCRUB_LASTS_MS = 600_000;
 /** How often the other voters are asked for their copies, within one election timeout. */
 const COPY_POLLS = 10;
-/** Below this feature level, a node may return to 0.4.0, which does not start with a reported gap that no member can fill. */
-const GAP_LEVEL = 5;
 
 interface RepairActions {
   takeSnapshot(): Promise<unknown>;

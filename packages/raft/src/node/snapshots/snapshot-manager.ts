@@ -1,7 +1,7 @@
+import { backoffMs } from "@dt/codec/internal";
 import { Role } from "../../core/output.ts";
 import { RaftError } from "../../errors.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
-import { Backoff } from "../backoff.ts";
 import { membershipOf } from "../recovery/recover-state.ts";
 import { EnvelopeSource } from "./envelope.ts";
 import { buildSnapshot } from "./snapshot-build.ts";
@@ -44,7 +44,8 @@ export class SnapshotManager {
   #isAnnounced = false;
   /** The schedule's last snapshot has not succeeded yet. */
   #isOverdue = false;
-  readonly #backoff = new Backoff();
+  #failures = 0;
+  #retryAtMs = -Infinity;
   #waiters: Waiter[] = [];
   /** The first index last passed to `log.dropHead`. */
   #headIndex = 1;
@@ -68,7 +69,7 @@ export class SnapshotManager {
 
   /** The number of consecutive builds that have failed. */
   get failures(): number {
-    return this.#backoff.failures;
+    return this.#failures;
   }
 
   /** Requests a snapshot at the next tick, or after the current build or backoff. */
@@ -113,7 +114,7 @@ export class SnapshotManager {
     this.#dropHead();
     const { syncState, takeState } = this.#parts;
     const isDue = this.#isOverdue || this.#isDue(nowMs);
-    const mayBuild = nowMs >= this.#backoff.retryAtMs || this.#waiters.length > 0;
+    const mayBuild = nowMs >= this.#retryAtMs || this.#waiters.length > 0;
     if (mayBuild && (this.#isWanted || (isDue && syncState === undefined))) {
       this.#build(nowMs);
     } else if (isDue && syncState !== undefined && takeState !== null && !this.#isBuilding) {
@@ -201,7 +202,8 @@ export class SnapshotManager {
           return;
         }
         this.#isOverdue &&= this.#parts.syncState !== undefined;
-        this.#backoff.reset();
+        this.#failures = 0;
+        this.#retryAtMs = -Infinity;
         const { id, index, byteLength } = finished;
         logger.info({ groupId, id, index, byteLength }, "snapshot taken");
         this.#keep(finished);
@@ -209,9 +211,10 @@ export class SnapshotManager {
       },
       (error: unknown) => {
         this.#isBuilding = false;
-        this.#backoff.fail(clock.nowMs(), FIRST_RETRY_MS, MAX_RETRY_MS);
-        if (this.#backoff.shouldLog) {
-          const { failures } = this;
+        const failures = ++this.#failures;
+        this.#retryAtMs = clock.nowMs() + backoffMs(failures, FIRST_RETRY_MS, MAX_RETRY_MS);
+        // Log the first, second, fourth, eighth failure and so on.
+        if ((failures & (failures - 1)) === 0) {
           logger.error({ groupId, failures, err: error }, "failed to take a snapshot");
         }
         this.#events.onBuilt();

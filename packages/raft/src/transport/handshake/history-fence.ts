@@ -2,7 +2,7 @@ import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
 import type { Configuration } from "../../core/membership/membership.ts";
 import type { NodeId } from "../../core/message.ts";
 import type { Member } from "../../entry/config-payload.ts";
-import { NEW_HISTORY_LEVEL } from "../../core/history.ts";
+import { NEW_HISTORY_LEVEL } from "../../entry/level-payload.ts";
 import { RaftError } from "../../errors.ts";
 import { isSameAddress } from "../peers/known-addresses.ts";
 import { levelOf } from "./peer-features.ts";

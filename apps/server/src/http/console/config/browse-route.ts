@@ -2,6 +2,7 @@ import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { NodeClient } from "@dt/cluster/internal";
 import type { Entry, KeyView, ListedKey, Listing } from "@dt/console/answers";
 import type { KvKey } from "@dt/kv";
+import { listEntries } from "@dt/kv/internal";
 import type { StoreInfo } from "../../../gen/stores.ts";
 import { asStore } from "../../../stores/flat-store.ts";
 import type { LocalStores } from "../../../stores/local-stores.ts";
@@ -117,17 +118,8 @@ async function rootsBelow({ store, tree, user, key }: Browsed): Promise<KvKey[]>
   return [...found.flat(), ...prefixes.map((each): KvKey => ({ key: each, kind: "directory" }))];
 }
 
-async function* walk(
-  tree: Store,
-  key: string,
-  recursive: boolean,
-  after: string,
-): AsyncGenerator<KvKey> {
-  for (let startAfter: string | undefined = after; startAfter !== undefined;) {
-    const { entries, hasMore } = await tree.listKeys(key, { recursive, startAfter });
-    yield* entries;
-    startAfter = hasMore ? entries.at(-1)?.key : undefined;
-  }
+function walk(tree: Store, key: string, recursive: boolean, after: string): AsyncGenerator<KvKey> {
+  return listEntries((startAfter) => tree.listKeys(key, { recursive, startAfter }), after);
 }
 
 async function* walkRoots(

@@ -1,0 +1,6 @@
+/** Below this feature level, nodes and coordinators have not cleaned up after deleted partitions. */
+export const FORGET_LEVEL = 5;
+/** The feature level from which all nodes read `creationTerm`. */
+export const CREATION_TERM_LEVEL = 6;
+/** From this feature level, every leader of the config group can abandon nodes through consensus. */
+export const ABANDON_LEVEL = 6;
