@@ -46,7 +46,8 @@ function readOptions() {
   const problems = [
     !/^(?:@[a-z\d][a-z\d_-]*\/)?[a-z\d][a-z\d_-]*$/u.test(name) && "--name must be a package name",
     name === "dt" && "--name cannot be dt, which is an unrelated package on npm",
-    LIBRARIES.some((each) => name === `${scope}/${each}`) && "--name is the name of a library",
+    LIBRARIES.some((each) => name === `${String(scope)}/${each}`) &&
+      "--name is the name of a library",
     !/^(?:@[a-z\d][a-z\d_-]*)?$/u.test(scope) && "--scope must be @ and a name",
     !URL.canParse(repository) && "--repository must be a URL",
     // npm replaces an invalid registry with its default.
@@ -89,7 +90,7 @@ function isPublished(directory, id, registry) {
     if (["E404", "ETARGET"].includes(JSON.parse(pack.stdout?.toString() || "{}").error?.code)) {
       return false;
     }
-    throw new Error(`cannot look up ${id}: ${pack.error ?? pack.stderr}`);
+    throw new Error(`cannot look up ${id}: ${String(pack.error ?? pack.stderr)}`);
   }
   const [{ filename }] = Object.values(JSON.parse(pack.stdout));
   const published = unpack(join(directory, "..", filename));
@@ -97,7 +98,7 @@ function isPublished(directory, id, registry) {
   if (diff.status !== 0) {
     throw (
       diff.error ??
-      new Error(`${id} is published with other files; raise its version\n${diff.stdout}`)
+      new Error(`${id} is published with other files; raise its version\n${String(diff.stdout)}`)
     );
   }
   console.log(`${id} is already published`);
