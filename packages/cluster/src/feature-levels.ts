@@ -4,3 +4,5 @@ export const FORGET_LEVEL = 5;
 export const CREATION_TERM_LEVEL = 6;
 /** From this feature level, every leader of the config group can abandon nodes through consensus. */
 export const ABANDON_LEVEL = 6;
+/** From this feature level, every node can list and revoke a grant on a byte prefix. */
+export const BYTE_PREFIX_LEVEL = 6;
