@@ -61,7 +61,7 @@ test.each([
   ["pnpm dlx dt", true],
   ["yarn add @dt/rpc", true],
   ['"dt": "^0.5.0"', true],
-  ["npm install ./dt-0.5.0.tgz && dt dev", false],
+  ["npm install ./dt-0.6.0.tgz && dt dev", false],
   ["npm install dt@npm:NAME", false],
 ])("%s fetches an unrelated package: %s", (line, expected) => {
   expect(FETCHES_DT.test(line)).toBe(expected);
