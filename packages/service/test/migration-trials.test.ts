@@ -245,13 +245,48 @@ describe("a migration", NEEDS_SQLITE, () => {
   ])("after a readiness trial, %s with %s leaves %i rows", async (sql, kind, count) => {
     const list = [1];
     const ids = kind === "an iterator" ? list.values() : list;
-    const { plan, rehearse, migrate, replica } = await leaderWith(schema(), [
-      (db) => [...ids].forEach((id) => db.run(sql, id)),
-    ]);
+    const { plan, rehearse, migrate, replica } = await leaderWith(
+      schema(),
+      [(db) => [...ids].forEach((id) => db.run(sql, id))],
+      true,
+    );
     rehearse();
     plan.endEarlyTrial(replica.progress.pending());
     list.pop();
     expect(migrate()).toHaveLength(count);
+  });
+
+  test.each([false, true])(
+    "a cached read causes no replay if exactMigrations is %s",
+    async (isExact) => {
+      let [id, runs] = [1, 0];
+      const migration: Migration = (db) => {
+        if (runs++ === 0) {
+          db.all("SELECT 1");
+        }
+        db.run("DELETE FROM p WHERE id = ?", id);
+      };
+      const { plan, rehearse, migrate, replica } = await leaderWith(schema(), [migration], isExact);
+      rehearse();
+      plan.endEarlyTrial(replica.progress.pending());
+      id = 2;
+      expect([runs, migrate("SELECT id FROM p")]).toEqual([isExact ? 2 : 1, [{ id: 1 }]]);
+    },
+  );
+
+  test("stores the rows of an iterator although another write has taken their rowids", async () => {
+    const rows = [7].values();
+    const { rehearse, migrate, replica, apply } = await leaderWith(schema(), [
+      (db) => [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`),
+    ]);
+    rehearse();
+    apply(
+      EntryKind.effects,
+      Buffer.from(
+        `["${replica.progress.head}","c",0,"",["INSERT INTO junk VALUES (1)"],[[0,0,1]]]`,
+      ),
+    );
+    expect(migrate("SELECT a FROM junk")).toEqual([{ a: 1 }, { a: 7 }]);
   });
 
   test("rebuilds an imported index whose content reads a virtual table", async () => {

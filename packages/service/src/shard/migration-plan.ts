@@ -82,7 +82,9 @@ export class MigrationPlan {
 
   /** Call it after a successful trial that only checks readiness, because the next one may be much later. */
   endEarlyTrial(capabilities: readonly string[]): void {
-    this.#backend?.trials.functions.keepConsuming(() => this.rehearse(capabilities));
+    // A second trial doubles the time for which the node is blocked.
+    const mayRepeat = this.#context.replica.service.exactMigrations === true;
+    this.#backend?.trials.functions.keepConsuming(() => mayRepeat && this.rehearse(capabilities));
   }
 
   /** Call it after the last entry, because a later migration may correct an earlier one. */

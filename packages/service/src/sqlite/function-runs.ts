@@ -5,6 +5,10 @@ import type { Connection, How } from "./connection.ts";
 import type { SqliteDatabase, SqlValue } from "./database.ts";
 import { MAX_BYTES } from "./recording.ts";
 
+/** The memory of a `Call` without its text and values. */
+const CALL_BYTES = 160;
+const READS = /^\s*(?:SELECT|PRAGMA)\b/iu;
+
 interface Call {
   readonly how: How;
   readonly text: string;
@@ -12,10 +16,12 @@ interface Call {
   readonly repeat: ((db: SqliteDatabase) => void) | undefined;
   /** The error, or a digest of the result. */
   outcome: string;
+  /** The last rowid, if the function has read it. Any other write to the table changes it. */
+  rowid: number | null;
 }
 
 interface Run {
-  readonly calls: Call[];
+  calls: Call[];
   /** The next run replaces an `unusable` one. After `differs`, the function is always called. */
   state: "replayable" | "replaying" | "unusable" | "differs";
   /** The run was interrupted to turn off foreign keys. */
@@ -43,6 +49,12 @@ export class FunctionRuns {
       repeatTrial();
       open().forEach((run) => (run.state = "unusable"));
     }
+    for (const run of this.#runs.values()) {
+      if (run.state !== "replaying") {
+        // One call per statement is enough for a warning.
+        run.calls = [...new Map(run.calls.map((call) => [call.text, call])).values()];
+      }
+    }
   }
 
   noteInterruption(number: number): void {
@@ -60,7 +72,7 @@ export class FunctionRuns {
   run(migration: (db: never) => void, writer: Connection, context: MigrationContext): boolean {
     const earlier = this.#runs.get(context.number);
     if (earlier?.state === "replaying") {
-      const isSame = earlier.calls.every((call) => replay(call, writer.database) === call.outcome);
+      const isSame = earlier.calls.every((call) => replay(call, writer.database));
       earlier.state = isSame ? "replaying" : "differs";
       return isSame;
     }
@@ -69,7 +81,8 @@ export class FunctionRuns {
     const isComplete = record(migration, writer, calls);
     const [before, now] = [textsOf(earlier?.calls ?? []), textsOf(calls)];
     const isCovered = [...now].every((text) => before.has(text));
-    if (earlier?.state === "replayable" && isCovered && now.size < before.size) {
+    const omitsWrite = [...before].some((text) => !now.has(text) && !READS.test(text));
+    if (earlier?.state === "replayable" && isCovered && omitsWrite) {
       context.warn("ran again with fewer statements, so its earlier run is replayed");
       earlier.state = "replaying";
       return false;
@@ -110,16 +123,23 @@ function record(migration: (db: never) => void, writer: Connection, calls: Call[
     const values = given.map((each) => (each instanceof Uint8Array ? Buffer.from(each) : each));
     const text = typeof sql === "string" ? sql : sql.join("?");
     const last = calls.at(-1)?.text;
-    const call = { how, text: text === last ? last : text, values, repeat, outcome: "" };
+    const call: Call = {
+      how,
+      text: text === last ? last : text,
+      values,
+      repeat,
+      outcome: "",
+      rowid: null,
+    };
     calls.push(call);
-    bytes += 8 + (text === last ? 0 : text.length);
+    bytes += CALL_BYTES + (text === last ? 0 : text.length);
     values.forEach((each) => (bytes += 8 + ((each as { length?: number } | null)?.length ?? 0)));
     const { intercept } = writer;
     writer.intercept = null;
     try {
       const result = execute();
       call.outcome = digestOf(result, how);
-      return result;
+      return how === "run" ? watchRowid(result as RunResult, call) : result;
     } catch (error) {
       call.outcome = String(error);
       throw error;
@@ -135,19 +155,32 @@ function record(migration: (db: never) => void, writer: Connection, calls: Call[
   }
 }
 
-function replay({ how, text, values, repeat }: Call, db: SqliteDatabase): string {
+type RunResult = ReturnType<SqliteDatabase["run"]>;
+
+function watchRowid(result: RunResult, call: Call): RunResult {
+  return {
+    changes: result.changes,
+    get lastInsertRowid() {
+      return (call.rowid = result.lastInsertRowid);
+    },
+  };
+}
+
+/** Returns whether the call has its recorded outcome. */
+function replay({ how, text, values, repeat, outcome, rowid }: Call, db: SqliteDatabase): boolean {
   try {
-    return digestOf(repeat ? repeat(db) : db[how](text, ...values), how);
+    const result = repeat ? repeat(db) : db[how](text, ...values);
+    return (
+      digestOf(result, how) === outcome &&
+      (rowid === null || (result as RunResult).lastInsertRowid === rowid)
+    );
   } catch (error) {
-    return String(error);
+    return String(error) === outcome;
   }
 }
 
 function digestOf(result: unknown, how: How): string {
-  // The getter of a large rowid throws.
   return how === "run"
-    ? Object.values(Object.getOwnPropertyDescriptors(result))
-        .map(({ value }) => String(value))
-        .join()
+    ? String((result as RunResult).changes)
     : hash("sha256", serialize(result), "base64");
 }
