@@ -268,7 +268,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    *
    * A handler of this group can leave the errors of `write` and `readBarrier` uncaught. Its client is then redirected to the leader, or
    * learns that the outcome is unknown if the handler may have written. The handler of a session call may write only once.
-   * The session follows the handler's async context, so wrap a write that you pass to a callback queue with `AsyncLocalStorage.bind`.
+   * Both rely on the handler's async context, so wrap a write that you pass to a callback queue with `AsyncLocalStorage.bind`.
+   * Never combine the data of several calls in one write: a retry of one call would repeat or drop the others. The group batches writes itself.
    */
   write(payload: Uint8Array, bizType: number = 0): Promise<R> {
     return write(this, payload, bizType);

@@ -169,6 +169,12 @@ test.for([
   },
 );
 
+test("an idempotent call is retried although another write has overlapped it", async () => {
+  const { stock, machines, steps, transfer } = await start();
+  steps.beforeWrite = () => outsideHandlers(() => machines[0]!.write(2)).then(transfer);
+  expect(await stock.add(0, { idempotent: true })).toBe(2);
+});
+
 test("warns of an apply that returns its new state", async () => {
   using warn = vi.spyOn(process, "emitWarning");
   const { servers } = await startServers(1);

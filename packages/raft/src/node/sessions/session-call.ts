@@ -62,6 +62,10 @@ export function presentCall(stage: object): SessionCall | null {
   return call === undefined || call.stage !== stage || call.isOver ? null : call;
 }
 
+export function isSessionCall(): boolean {
+  return present.getStore() !== undefined;
+}
+
 /** Whether the current call has proposed its entry, and has no response yet. */
 export function hasSessionEntry(): boolean {
   const call = present.getStore();

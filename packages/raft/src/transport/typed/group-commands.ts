@@ -6,6 +6,7 @@ import {
   overlapsSharedWrite,
   PROMISE_FAILURES,
 } from "../../node/promises/handler-writes.ts";
+import { isSessionCall } from "../../node/sessions/session-call.ts";
 import { asServiceError } from "../handlers/request-failure.ts";
 
 const FIRST_APPLICATION_COMMAND = 256;
@@ -33,12 +34,13 @@ function responseTo(thrown: unknown, request: IncomingRequest): ServiceError | n
   const { error, group } = failure;
   // A queue may have run the failed operation outside its handler.
   const writes = currentWrites().request === request ? currentWrites() : failure.writes;
-  if (writes.count === 0 && overlapsSharedWrite(group, writes)) {
-    // That write is outside the call's session, so no client may retry.
+  const isShared = overlapsSharedWrite(group, writes);
+  if (writes.count === 0 && isShared && isSessionCall()) {
+    // That write is outside the call's session, so the client must not retry.
     return new ServiceError(Status.internal, "DT_RAFT_OUTCOME_UNKNOWN", error.message);
   }
   const code = error.code === "DT_RAFT_NOT_LEADER" ? "DT_RAFT_LEADERSHIP_LOST" : error.code;
-  return writes.count === 0
+  return writes.count === 0 && !isShared
     ? asServiceError(error)
     : new ServiceError(Status.internal, code, error.message);
 }
