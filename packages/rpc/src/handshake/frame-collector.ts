@@ -56,18 +56,17 @@ export class FrameCollector {
     const length = bytes.readUInt32BE(0);
     if (length < MIN_FRAME_BYTES || length > this.#leftBytes) {
       const code: ConnectionRejectionCode = "DT_RPC_FIRST_FRAME";
-      if (bytes.toString("latin1", 0, LENGTH_BYTES) === "HTTP") {
-        return {
-          status: Status.invalid,
-          code,
-          message: "the peer is an HTTP server",
-          isHttp: true,
-        };
-      }
       const message = isTls(bytes)
         ? "the peer uses TLS"
         : `invalid first frame length of ${length} bytes`;
-      return { status: Status.invalid, code, message };
+      return bytes.toString("latin1", 0, LENGTH_BYTES) === "HTTP"
+        ? {
+            status: Status.invalid,
+            code,
+            message: `${message}; the peer is an HTTP server`,
+            isHttp: true,
+          }
+        : { status: Status.invalid, code, message };
     }
     const end = LENGTH_BYTES + length;
     if (bytes.length < end) {
