@@ -31,7 +31,12 @@ interface SettingFlags extends AdminCommandOptions {
   readonly cleanup?: PartitionOptions["cleanup"];
   readonly tombstoneRetention?: number;
   readonly minCompactionLag?: number;
+  /** No `--timeout` forbids the wait for an interrupted creation. */
+  readonly mayWait?: boolean;
 }
+
+/** How long `TopicAdmin.discardInterrupted` waits at least. */
+const RESUME_MS = 60_000;
 
 export function registerTopicCommands(mq: Command, context: CliContext): void {
   const topic = mq.command("topic").description("create, show, change and delete topics");
@@ -44,7 +49,11 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
       positiveInteger,
     )
     .description("create a topic")
-    .action((name: string, options: SettingFlags) => changeTopic(context, name, options, true));
+    .action((name: string, options: SettingFlags, own: Command) => {
+      const mayWait =
+        own.getOptionValueSource("timeout") === "default" || options.timeout >= RESUME_MS;
+      return changeTopic(context, name, { ...options, mayWait }, true);
+    });
   command("list")
     .description("list topics")
     .action((options: AdminCommandOptions) => listTopics(context, options));
@@ -151,7 +160,9 @@ async function changeTopic(
   const { partitions, replicas } = flags;
   const change = { partitions, replicas, options: settingsOf(flags) };
   await withTopics(context, flags, false, (topics) =>
-    isNew ? createTopic(topics, { name, ...change }) : topics.alter(name, change),
+    isNew
+      ? createTopic(topics, { name, ...change }, flags.mayWait === true)
+      : topics.alter(name, change),
   );
   const listed = await withTopics(context, flags, true, (topics) => topics.get(name));
   await printTopics(context, flags, [listed]);
@@ -162,11 +173,13 @@ async function changeTopic(
 async function createTopic(
   topics: TopicAdmin,
   topic: Parameters<TopicAdmin["create"]>[0],
+  mayWait: boolean,
 ): Promise<unknown> {
   try {
     return await topics.create(topic);
   } catch (error) {
     if (
+      mayWait &&
       errorCodeOf(error) === "DT_MQ_TOPIC_EXISTS" &&
       (await topics.discardInterrupted(topic.name))
     ) {

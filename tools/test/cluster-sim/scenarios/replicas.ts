@@ -72,6 +72,10 @@ export const SCENARIOS: Scenarios = {
     cluster.command?.exit(KILLED);
     await creating;
     assert.match((await cluster.dt("mq topic list")).stdout, /creating/u);
+    assert.match(
+      (await cluster.dt("mq topic create orders --timeout 3s")).stderr,
+      /DT_MQ_TOPIC_EXISTS/u,
+    );
     assert.equal((await cluster.dt("mq topic create orders")).code, 0);
     assert.match((await cluster.dt("mq topic list")).stdout, /ready/u);
     assert.match((await cluster.dt("mq topic create orders")).stderr, /DT_MQ_TOPIC_EXISTS/u);
