@@ -75,7 +75,7 @@ export class ClusterRoles implements EtcdRoles {
   async setBytePrefix(role: string, right: "read" | "write" | null, prefix: string): Promise<void> {
     await this.#acl()
       .setBytePrefix(role, right, prefix, await this.#groupId())
-      .catch(toEtcdError);
+      .catch((error: unknown) => toEtcdError(error, GrpcStatus.unimplemented));
   }
 
   async assign(user: string, added: readonly string[], removed: readonly string[]): Promise<void> {
@@ -87,9 +87,9 @@ export class ClusterRoles implements EtcdRoles {
   }
 }
 
-function toEtcdError(error: unknown): never {
+function toEtcdError(error: unknown, status: GrpcStatus = GrpcStatus.invalid): never {
   if (error instanceof ServerError && error.code === "DT_SERVER_RIGHTS_INVALID") {
-    throw new EtcdError(GrpcStatus.invalid, `etcdserver: ${error.message}`, { cause: error });
+    throw new EtcdError(status, `etcdserver: ${error.message}`, { cause: error });
   }
   throw error;
 }
