@@ -276,9 +276,11 @@ describe("a migration", NEEDS_SQLITE, () => {
 
   test("stores the rows of an iterator although another write has taken their rowids", async () => {
     const rows = [7].values();
-    const { rehearse, migrate, replica, apply } = await leaderWith(schema(), [
-      (db) => [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`),
-    ]);
+    const { rehearse, migrate, replica, apply } = await leaderWith(
+      schema(),
+      [(db) => [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`)],
+      true,
+    );
     rehearse();
     apply(
       EntryKind.effects,

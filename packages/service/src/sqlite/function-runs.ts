@@ -52,7 +52,7 @@ export class FunctionRuns {
     for (const run of this.#runs.values()) {
       if (run.state !== "replaying") {
         // One call per statement is enough for a warning.
-        run.calls = [...new Map(run.calls.map((call) => [call.text, call])).values()];
+        run.calls = [...new Map(run.calls.map((call) => [call.text, call] as const)).values()];
       }
     }
   }
@@ -78,7 +78,7 @@ export class FunctionRuns {
     }
     const calls: Call[] = [];
     this.#runs.set(context.number, earlier ?? { calls, state: "unusable" });
-    const isComplete = record(migration, writer, calls);
+    const isComplete = record(migration, writer, calls, context.isExact);
     const [before, now] = [textsOf(earlier?.calls ?? []), textsOf(calls)];
     const isCovered = [...now].every((text) => before.has(text));
     const omitsWrite = [...before].some((text) => !now.has(text) && !READS.test(text));
@@ -88,11 +88,11 @@ export class FunctionRuns {
       return false;
     }
     const isStrict = context.isExact && earlier?.isInterrupted === true;
-    const starts = Map.groupBy(calls, ({ text }) => startOf(text));
+    const starts = Map.groupBy(earlier === undefined ? [] : calls, ({ text }) => startOf(text));
     const omitted = earlier?.calls.find(({ text, values }) =>
       isStrict
         ? starts.get(startOf(text))?.pop() === undefined
-        : values.length > 0 && !starts.has(startOf(text)),
+        : values.length > 0 && !now.has(text) && !starts.has(startOf(text)),
     );
     if (omitted !== undefined) {
       const problem = `ran again and omitted ${startOf(omitted.text)}; create its iterators inside the function`;
@@ -117,7 +117,12 @@ function textsOf(calls: readonly Call[]): Set<string> {
 }
 
 /** Returns false if `calls` is incomplete. */
-function record(migration: (db: never) => void, writer: Connection, calls: Call[]): boolean {
+function record(
+  migration: (db: never) => void,
+  writer: Connection,
+  calls: Call[],
+  isExact: boolean,
+): boolean {
   let bytes = 0;
   writer.intercept = ([sql, ...given], how, execute, repeat) => {
     const values = given.map((each) => (each instanceof Uint8Array ? Buffer.from(each) : each));
@@ -139,7 +144,7 @@ function record(migration: (db: never) => void, writer: Connection, calls: Call[
     try {
       const result = execute();
       call.outcome = digestOf(result, how);
-      return how === "run" ? watchRowid(result as RunResult, call) : result;
+      return how === "run" ? watchRowid(result as RunResult, call, isExact) : result;
     } catch (error) {
       call.outcome = String(error);
       throw error;
@@ -157,7 +162,14 @@ function record(migration: (db: never) => void, writer: Connection, calls: Call[
 
 type RunResult = ReturnType<SqliteDatabase["run"]>;
 
-function watchRowid(result: RunResult, call: Call): RunResult {
+/** A getter is slow. Without `exactMigrations`, the rowid therefore counts as read, unless it is too large to be read. */
+function watchRowid(result: RunResult, call: Call, isExact: boolean): RunResult {
+  if (!isExact) {
+    call.rowid =
+      (Object.getOwnPropertyDescriptor(result, "lastInsertRowid")?.value as number | undefined) ??
+      null;
+    return result;
+  }
   return {
     changes: result.changes,
     get lastInsertRowid() {
