@@ -1,6 +1,6 @@
 import { cpSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { RaftAdmin } from "@dt/raft";
+import { RaftAdmin, type Member } from "@dt/raft";
 import { adoptCopy } from "@dt/raft-log-file";
 import { until } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
@@ -20,12 +20,16 @@ async function copiedSite(count: number): Promise<[Site, Site]> {
   await site.replicated(1);
   await Promise.all(members.map(({ nodeId }) => site.node(nodeId).configGroup.takeSnapshot()));
   await site.stop();
-  const copy = new Site(members.toReversed());
+  return [site, await copyTo(site, members.toReversed())];
+}
+
+async function copyTo(site: Site, members: Member[]): Promise<Site> {
+  const copy = new Site(members);
   for (const { nodeId } of members) {
     cpSync(site.dataDir(nodeId), copy.dataDir(nodeId), { recursive: true });
     await adoptCopy(copy.dataDir(nodeId));
   }
-  return [site, copy];
+  return copy;
 }
 
 async function expectStored(site: Site, nodeId: number): Promise<void> {
@@ -44,6 +48,24 @@ test("a majority serves at new addresses before the last node starts", async () 
   await expectStored(moved, 2);
   await until("a client with the new addresses", () => client.tree !== before);
   await client.tree.put("later", "1");
+});
+
+test("a node that missed the first membership change stores its new address", async () => {
+  const site = await Site.start(3);
+  await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
+  await site.replicated(1);
+  await site.stop(3);
+  for (const observers of [(await newMembers(4)).slice(3), []]) {
+    await new RaftAdmin(site.client(), 1).changeMembers({ voters: site.members, observers });
+  }
+  await site.stop();
+  const moved = await copyTo(site, await newMembers(3));
+  await moved.start(1, 2);
+  await expect
+    .poll(() => moved.group(1, 1)?.configuration.members)
+    .toEqual([...moved.some([1, 2]), ...site.some([3])]);
+  await moved.start(3);
+  await expectStored(moved, 3);
 });
 
 test("one node that is given all new addresses suffices", async () => {

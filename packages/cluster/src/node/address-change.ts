@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { Configuration, Logger, Member, RaftGroup, RaftServer } from "@dt/raft";
+import type { Logger, Member, RaftGroup, RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { readText, writeText } from "@dt/raft-log-file/internal";
 import * as z from "zod";
@@ -66,20 +66,25 @@ export class AddressChange {
 
   /** Never rejects. */
   async check(): Promise<void> {
-    const { raft, client, logger } = this.#parts;
+    const { raft, client, logger, lastKnown } = this.#parts;
     const { advertised: own, transport } = raft;
     const group = raft.group(CONFIG_GROUP_ID);
     if (group === null) {
       return;
     }
-    const { members, index } = group.configuration;
+    const { members, index, voters: ids } = group.configuration;
     const reached = transport.links.reached();
     this.given = this.given.filter(
       (each) => hasMoved(each, members) || index > group.status().commitIndex,
     );
     const wanted = [...this.given];
+    // The initial members come from the options, so they already have the new addresses.
+    if (index === 0 && hasMoved(own, lastKnown)) {
+      await (this.#formerVoters ??= this.#recordMove(lastKnown));
+    }
     if (hasMoved(own, members)) {
-      const voters = await (this.#formerVoters ??= this.#recordMove(group.configuration));
+      this.#formerVoters ??= this.#recordMove(members.filter(({ nodeId }) => ids.includes(nodeId)));
+      const voters = await this.#formerVoters;
       const moved = [own, ...reached].filter((each) => hasMoved(each, voters));
       const isReached = this.#heard("reached").some(
         (each) => each.nodeId === own.nodeId && !hasMoved(each, [own]),
@@ -123,10 +128,9 @@ export class AddressChange {
   }
 
   /** The log can get the new addresses of the others before this node's, and the node can restart in between. */
-  async #recordMove({ members, voters: ids }: Configuration): Promise<readonly Member[]> {
+  async #recordMove(voters: readonly Member[]): Promise<readonly Member[]> {
     const { raft, directory, logger } = this.#parts;
     const [path, to] = [join(directory.path, NAME), formatAddress(raft.advertised)];
-    const voters = members.filter(({ nodeId }) => ids.includes(nodeId));
     try {
       const text = await readText(directory.fileSystem, path);
       const earlier = text === null ? null : MOVE.parse(JSON.parse(text));
