@@ -23,7 +23,7 @@ async function copiedSite(count: number): Promise<[Site, Site]> {
   return [site, await copyTo(site, members.toReversed())];
 }
 
-async function copyTo(site: Site, members: Member[]): Promise<Site> {
+async function copyTo(site: Site, members: readonly Member[]): Promise<Site> {
   const copy = new Site(members);
   for (const { nodeId } of members) {
     cpSync(site.dataDir(nodeId), copy.dataDir(nodeId), { recursive: true });
@@ -50,22 +50,44 @@ test("a majority serves at new addresses before the last node starts", async () 
   await client.tree.put("later", "1");
 });
 
-test("a node that missed the first membership change stores its new address", async () => {
-  const site = await Site.start(3);
+/** Returns a cluster that has moved once, and then changed its members for the first time. Node 3 has been down since before that change. */
+async function siteWithLateNode(): Promise<[Site, Site]> {
+  const first = await Site.start(3);
+  await first.stop();
+  const site = await copyTo(first, await newMembers(3));
+  await site.start(1, 2, 3);
   await site.admin().groups.add({ groupId: 2, kind: "tree", members: [1, 2, 3] });
   await site.replicated(1);
   await site.stop(3);
   for (const observers of [(await newMembers(4)).slice(3), []]) {
     await new RaftAdmin(site.client(), 1).changeMembers({ voters: site.members, observers });
   }
-  await site.stop();
-  const moved = await copyTo(site, await newMembers(3));
-  await moved.start(1, 2);
-  await expect
-    .poll(() => moved.group(1, 1)?.configuration.members)
-    .toEqual([...moved.some([1, 2]), ...site.some([3])]);
-  await moved.start(3);
-  await expectStored(moved, 3);
+  return [site, first];
+}
+
+test.each(["new", "first"])(
+  "a node that missed the first membership change moves to its %s address",
+  async (to) => {
+    const [site, first] = await siteWithLateNode();
+    await site.stop();
+    const moved = await copyTo(site, to === "new" ? await newMembers(3) : first.members);
+    await moved.start(1, 2);
+    await expect
+      .poll(() => moved.group(1, 1)?.configuration.members)
+      .toEqual([...moved.some([1, 2]), ...site.some([3])]);
+    await moved.start(3);
+    await expectStored(moved, 3);
+  },
+);
+
+test("a cluster that stays in place does not store the address of a copy of such a node", async () => {
+  const [site] = await siteWithLateNode();
+  const copy = await copyTo(site, (await newMembers(3)).slice(2));
+  copy.options = { members: [...site.some([1, 2]), ...copy.members] };
+  await copy.start(3);
+  await until("the change", () => (copy.group(3, 1)?.configuration.index ?? 0) > 0);
+  await sleep(3000);
+  expect(site.group(1, 1)?.configuration.members).toEqual(site.members);
 });
 
 test("one node that is given all new addresses suffices", async () => {

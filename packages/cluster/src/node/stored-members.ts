@@ -10,6 +10,9 @@ export const MEMBERS: z.ZodType<Member[]> = z.array(
   z.object({ nodeId: z.int(), host: z.string(), port: z.int() }),
 );
 
+/** Members from the node's options, which were stored before its log had a membership change. */
+const INITIAL = z.array(z.object({ isInitial: z.literal(true) }));
+
 /** Null if no cluster node of this version has run on the directory, and empty if the file is corrupt. */
 export async function readStoredMembers(data: DataDirectory): Promise<readonly Member[] | null> {
   const text = await readText(data.fileSystem, join(data.path, NAME));
@@ -26,6 +29,7 @@ export class StoredMembers {
   readonly #directory: DataDirectory;
   readonly #logger: Logger;
   #text: string | null = null;
+  #isInitial = true;
 
   constructor(directory: DataDirectory, logger: Logger) {
     this.#directory = directory;
@@ -37,7 +41,9 @@ export class StoredMembers {
     const { fileSystem, path } = this.#directory;
     try {
       this.#text = await readText(fileSystem, join(path, NAME));
-      return MEMBERS.parse(JSON.parse(this.#text ?? "[]"));
+      const stored: unknown = JSON.parse(this.#text ?? "[]");
+      this.#isInitial = INITIAL.safeParse(stored).success;
+      return MEMBERS.parse(stored);
     } catch (err) {
       this.#logger.warn({ err }, `cannot read ${NAME}`);
       return [];
@@ -46,10 +52,12 @@ export class StoredMembers {
 
   store({ index, members }: Configuration): void {
     const { fileSystem, path } = this.#directory;
-    const text = JSON.stringify(members);
+    const isInitial = index === 0;
+    const text = JSON.stringify(members.map((each) => ({ ...each, isInitial })));
     // The initial members never replace later ones, which a node needs during a rebuild.
-    if ((index > 0 || this.#text === null) && text !== this.#text) {
+    if ((!isInitial || this.#isInitial) && text !== this.#text) {
       this.#text = text;
+      this.#isInitial = isInitial;
       this.written = this.written
         .then(() => writeText(fileSystem, join(path, NAME), text))
         .catch((err: unknown) => this.#logger.warn({ err }, `cannot write ${NAME}`));
