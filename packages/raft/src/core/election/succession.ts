@@ -10,15 +10,20 @@ export function isLeaving(s: CoreState): boolean {
   return !s.isVoter && s.isConfigurationSettled;
 }
 
+/** Whether applying may take long. A state machine with a store applies only durable entries, so it also waits for a slow log. */
+export function mayApplyLate(s: CoreState): boolean {
+  return s.applyMs > 0 || s.writes.durableIndex < s.commitIndex;
+}
+
 /**
- * Leader: whether its whole log is committed, applied and durable on the transfer target. A slow state machine gets half of the
+ * Leader: whether its whole log is committed, applied and durable on the transfer target. A slow state machine or log gets half of the
  * transfer's time. The outcome of the writes that it has not applied by then is unknown to their callers.
  */
 export function isSuccessorReady(s: CoreState): boolean {
   const peer = s.peer(s.transferTo);
   const { lastIndex } = s.log;
   const isOverdue =
-    s.applyMs > 0 && s.transferDeadlineMs - s.nowMs <= s.options.electionTimeoutMinMs / 2;
+    mayApplyLate(s) && s.transferDeadlineMs - s.nowMs <= s.options.electionTimeoutMinMs / 2;
   const isApplied = s.appliedIndex >= lastIndex || isOverdue;
   return peer !== null && isApplied && Math.min(peer.matchIndex, s.commitIndex) >= lastIndex;
 }

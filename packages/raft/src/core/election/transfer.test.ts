@@ -42,6 +42,17 @@ describe("a leadership transfer", () => {
     expect(words(node.step({ kind: InputKind.applied, index: 2 }))).toHaveLength(1);
   });
 
+  test("waits only half its time for entries that a slow log keeps from being applied", () => {
+    const node = leader();
+    node.propose();
+    node.receive(accepted(1, 2));
+    node.receive(accepted(1, 2, { from: 3 }));
+    expect(node.core).toMatchObject({ commitIndex: 2, durableIndex: 1 });
+    expect(words(transfer(node, 2))).toEqual([]);
+    const sent = Array.from({ length: 12 }, () => words(node.tick(50)).length);
+    expect(sent).toEqual([0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0]);
+  });
+
   test("drops proposals while in progress and accepts them afterwards", () => {
     const node = leader();
     transfer(node, 2);

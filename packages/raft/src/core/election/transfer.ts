@@ -3,7 +3,13 @@ import type { CoreState } from "../core-state.ts";
 import { MessageKind, type NodeId } from "../message.ts";
 import { Role } from "../output.ts";
 import type { Peer } from "../replication/progress.ts";
-import { isHeldByWitness, isLeaving, isSuccessorReady, STALLED_MS } from "./succession.ts";
+import {
+  isHeldByWitness,
+  isLeaving,
+  isSuccessorReady,
+  mayApplyLate,
+  STALLED_MS,
+} from "./succession.ts";
 
 /**
  * Leadership transfer (Raft thesis, section 3.10). The leader stops accepting proposals, waits until its
@@ -49,7 +55,7 @@ export function advanceTransfer(s: CoreState): void {
 /** Leader: aborts the transfer if it timed out or the target was removed. */
 export function tickTransfer(s: CoreState): void {
   if (s.nowMs < s.transferDeadlineMs && s.peer(s.transferTo) !== null) {
-    if (s.applyMs > 0) {
+    if (mayApplyLate(s)) {
       advanceTransfer(s);
     }
     return;
