@@ -117,7 +117,8 @@ export async function startNode<S = undefined>(
   options: NodeOptions<S>,
   deps: NodeDeps = {},
 ): Promise<RunningNode<S>> {
-  warnOfUnknown("startNode", deps, { fileSystem: true, raft: true });
+  const directoryNames = { fileSystem: true, lock: true, journal: true } as const;
+  warnOfUnknown("startNode", deps, { ...directoryNames, raft: true });
   warnOfUnknown("startNode", options, NODE_NAMES, REMEDIES);
   const settings = await startStep(ExitCode.config, INVALID_OPTIONS, () => resolve(options));
   const { clusterId, nodeId, dataDir, members, recovery } = options;
@@ -130,10 +131,7 @@ export async function startNode<S = undefined>(
     settings.logger.error({ detail: recoveryProblem }, "cannot plan the staged recovery");
   }
   const directory = await startStep(ExitCode.dataDirectory, "cannot use the data directory", () =>
-    DataDirectory.open(
-      { path: dataDir, clusterId, nodeId },
-      pickKnown(deps, { fileSystem: true, lock: true, journal: true }),
-    ),
+    DataDirectory.open({ path: dataDir, clusterId, nodeId }, pickKnown(deps, directoryNames)),
   );
   logRecoveredDamage(settings.logger, directory.recovered);
   let host: NodeHost | null = null;
