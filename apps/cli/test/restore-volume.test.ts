@@ -39,6 +39,13 @@ test("restores into the root of a new volume without replacing it", async () => 
   expect((await restore(volume)).stderr).toContain("is not empty");
 });
 
+test("restores into the volume of a node that has waited for its initial members", async () => {
+  const volume = newVolume("waited");
+  writeFileSync(join(volume, "discovery"), "embedded 2\n");
+  expect(await restore(volume)).toMatchObject({ code: 0, stderr: "" });
+  expect(await fruitIn(volume)).toBe("pear");
+});
+
 test("starts no node on an interrupted restore, and can repeat the restore", async () => {
   const volume = newVolume("interrupted");
   await restore(volume);

@@ -7,6 +7,7 @@ import { contactsOf, readFormerMembership } from "./bootstrap/former-peers.ts";
 import { joinCluster } from "./bootstrap/join-cluster.ts";
 import { resolveNodeIdentity } from "./bootstrap/node-identity.ts";
 import { setAside, wasRemoved } from "./bootstrap/removed-node.ts";
+import { StoredCallers } from "./bootstrap/stored-callers.ts";
 import { loadConfig } from "./config/load-config.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { applyLinkFaults } from "./local-cluster/link-faults.ts";
@@ -157,6 +158,9 @@ async function serveUntilStopped(
   if (server === null) {
     await setAside(config, logger, deps.fileSystem);
     return serveUntilStopped(given, rootLogger, stop, reload, deps);
+  }
+  if (given.nodeId === 0) {
+    await new StoredCallers(config, logger, deps.fileSystem).remove();
   }
   const { dataDir, members } = config;
   const listen = formatAddress({ host: config.listen.host, port: server.port });

@@ -115,3 +115,4 @@ export { readMembers } from "./recovery/cluster-metadata.ts";
 export { NODE_NAMES } from "./node/node-options.ts";
 export { IDENTITIES } from "./acl/service-security.ts";
 export { RECOVERY_NAMES } from "./recovery/recovery-plan.ts";
+export { DISCOVERY_FILE } from "./backup/new-directory.ts";

@@ -21,3 +21,4 @@ export {
   writeText,
 } from "./fs/file-io.ts";
 export { ADOPTED_STARTS, isCopy } from "./directory/adopt-copy.ts";
+export { ensureDirectory } from "./directory/log-directory.ts";

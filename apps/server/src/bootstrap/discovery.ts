@@ -7,6 +7,7 @@ import { sharedLookup } from "@dt/rpc/internal";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Security } from "../security/security.ts";
+import type { StoredCallers } from "./stored-callers.ts";
 
 const UNKNOWN_COMMAND = "DT_RPC_UNKNOWN_COMMAND";
 
@@ -18,7 +19,7 @@ const SEED_MS = 5000;
 /** Interval of the log line about missing members. */
 const LOG_INTERVAL_MS = 30_000;
 
-/** What an initial member without data has learned about the others since its process started. */
+/** What an initial member without data has learned about the others. */
 export class Discovery {
   readonly #others: readonly number[];
   /** Members that were seen without data. */
@@ -55,7 +56,7 @@ export class Discovery {
 
 /**
  * Decides whether this node, which has no data, bootstraps a new cluster. It does so only if it has
- * seen every other initial member without data during this process's life, and the seed shows no
+ * seen every other initial member without data while it had none itself, and the seed shows no
  * later node. A node that lost its disk finds the others serving. While any member is
  * unreachable, nobody bootstraps. Resolves with false if the cluster exists.
  */
@@ -65,17 +66,20 @@ export async function isBootstrapping(
   security: Security,
   logger: Logger,
   signal: AbortSignal,
+  callers: StoredCallers,
 ): Promise<boolean> {
   const { clusterId, listen, rpc } = config;
   const others = config.members.filter((member) => member.nodeId !== nodeId);
   const discovery = new Discovery(others.map((member) => member.nodeId));
+  (await callers.read()).forEach((id) => discovery.onCaller(id));
   const server = new RpcServer({ ...rpc, ...security.serverOptions });
   server.commands.on(DISCOVER_COMMAND, (request, body, start, end) => {
     const [cluster, caller] = body.toString("utf8", start, end).split(" ");
-    if (cluster === clusterId) {
+    if (cluster === clusterId && others.some((member) => member.nodeId === Number(caller))) {
       discovery.onCaller(Number(caller));
+      void callers.add(Number(caller));
     }
-    request.replyBytes(Buffer.from(clusterId));
+    void callers.idle.then(() => request.replyBytes(Buffer.from(clusterId)));
   });
   // A node without data is no survivor. Without a response, dt cluster recover would take it for a member that cannot recover.
   server.commands.on(RECOVER_COMMAND, (request) => request.replyBytes(Buffer.from("null")));
@@ -139,6 +143,7 @@ export async function isBootstrapping(
     }
   } finally {
     await Promise.all([...clients.map((client) => client.close()), server.close({ drainMs: 0 })]);
+    await callers.idle;
   }
 }
 

@@ -5,6 +5,7 @@ import { Security } from "../security/security.ts";
 import { isBootstrapping } from "./discovery.ts";
 import { contactsOf, readFormerMembership } from "./former-peers.ts";
 import { allocateNodeId } from "./join-cluster.ts";
+import { StoredCallers } from "./stored-callers.ts";
 
 /**
  * Resolves `node.id: auto`. A node with data keeps the id in its data. A node without data is either the
@@ -23,22 +24,26 @@ export async function resolveNodeIdentity(
     return { ...asNode(config, identity.nodeId), seeds: members };
   }
   const security = new Security(config.security);
-  // A node without data cannot have been removed.
+  // A new node cannot have been removed.
   const fresh = { ...config, rejoins: false };
   const initialMember = members.find(
     ({ host, port }) => host === advertise.host && port === advertise.port,
   );
   const initialId = initialMember?.nodeId ?? 0;
   const former = await readFormerMembership(config, logger, fileSystem);
+  const callers = new StoredCallers(config, logger, fileSystem);
+  // The others may have bootstrapped, and removed this node while it was down.
+  const isResumed = (await callers.read()).length > 0;
   if (former !== null) {
     logger.info(
       { directory: former.directory },
       "this node was a member, so it waits for its cluster; to create a new cluster, move that directory away",
     );
-  } else if (await isBootstrapping(config, initialId, security, logger, signal)) {
+  } else if (await isBootstrapping(config, initialId, security, logger, signal, callers)) {
     logger.info({ nodeId: initialId }, "bootstrapping a new cluster");
-    return asNode(fresh, initialId);
+    return asNode(isResumed ? config : fresh, initialId);
   }
+  await callers.remove();
   const contacts = contactsOf(config, former);
   const nodeId = await allocateNodeId({ ...config, contacts }, security, logger, signal);
   logger.info({ nodeId }, "the cluster assigned an id to this node");

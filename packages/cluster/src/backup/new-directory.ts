@@ -11,6 +11,8 @@ import { storeSnapshot } from "./snapshot-file.ts";
 
 /** What a file system puts on a new volume. */
 const VOLUME_NAMES: readonly string[] = ["lost+found", ".snapshot", ".zfs"];
+/** A server with `node.id: auto` writes this file before it has data. */
+export const DISCOVERY_FILE = "discovery";
 /** Inside an existing directory, the data is written here first. */
 const STAGING = ".restoring";
 /** A node does not start on data without this file. */
@@ -31,7 +33,8 @@ export async function checkNew(path: string): Promise<string[] | null> {
   if (all === null) {
     return null;
   }
-  const names = all.filter((name) => name !== STAGING && !VOLUME_NAMES.includes(name));
+  const ignored = [STAGING, DISCOVERY_FILE, `${DISCOVERY_FILE}.tmp`, ...VOLUME_NAMES];
+  const names = all.filter((name) => !ignored.includes(name));
   const wasInterrupted = (await list(join(path, STAGING)))?.includes(IDENTITY) === true;
   if (!names.every((name) => wasInterrupted && MOVED_NAME.test(name))) {
     throw argumentError(`${path} is not empty: restore the backup into a new directory`);

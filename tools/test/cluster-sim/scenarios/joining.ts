@@ -39,7 +39,36 @@ async function loseInitialMembers(world: World, emptied: number, hasSeed: boolea
   assert.match((await cluster.complete("kv get key")).stdout, /kept/u);
 }
 
+/** Takes three new pods down at the moment when `count` of them have data. */
+async function interruptBootstrap(world: World, count: number): Promise<void> {
+  const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true });
+  const pods = Array.from({ length: 3 }, () => cluster.addMachine());
+  cluster.initialMembers = pods;
+  const slow = pods.slice(count);
+  slow.forEach(({ disk }) => (disk.stallMs = 100));
+  pods.forEach((pod) => cluster.start(pod));
+  const started = () => pods.filter(({ nodeId }) => nodeId > 0).length;
+  while (started() < count) {
+    await world.sleep(1);
+  }
+  assert.equal(started(), count);
+  world.after(1000, inject(cluster, "power", pods));
+  slow.forEach(({ disk }) => (disk.stallMs = 0));
+  await world.sleep(2000);
+  await settle(cluster);
+  assert.deepEqual(groupsOn(pods)[0].voters, [1, 2, 3]);
+  assert.ok(pods.every(({ disk }) => !disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/discovery`)));
+}
+
 export const SCENARIOS: Scenarios = {
+  async "a cluster forms after a power loss when one pod has bootstrapped"(world) {
+    await interruptBootstrap(world, 1);
+  },
+
+  async "the last pod keeps its id after a power loss when two have bootstrapped"(world) {
+    await interruptBootstrap(world, 2);
+  },
+
   async "abandoned initial members join through their last known peers"(world) {
     await loseInitialMembers(world, 0, false);
   },
