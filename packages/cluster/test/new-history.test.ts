@@ -209,6 +209,9 @@ test("a copy that keeps every node at a new address is forced, unlike its origin
   const plan = (of: Site) =>
     planRecovery(of.dataDir(1), { keep: drill.members, start: site.members });
   expect(await plan(drill)).toMatchObject({ groups: [{ action: { kind: "force" } }] });
+  await drill.start(1);
+  await drill.stop();
+  expect(await plan(drill)).toMatchObject({ groups: [{ action: { kind: "force" } }] });
   expect(await plan(site)).toMatchObject({
     groups: [{ action: { kind: "leave", lastIndex: expect.any(Number) } }],
     consensus: { promoted: [] },

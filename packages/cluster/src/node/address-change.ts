@@ -18,6 +18,11 @@ const MOVE = z.object({ to: z.string(), voters: MEMBERS });
 /** The members that the sender is connected to, and the addresses that it asks the leader to store. */
 const REPORT = z.object({ reached: MEMBERS, wanted: MEMBERS });
 
+/** Whether the node has ever run at another address than its stored one. */
+export async function hasRecordedMove({ fileSystem, path }: DataDirectory): Promise<boolean> {
+  return (await readText(fileSystem, join(path, NAME))) !== null;
+}
+
 interface AddressChangeParts {
   readonly raft: RaftServer;
   readonly client: NodeClient;

@@ -23,6 +23,7 @@ import { ABANDON_LEVEL } from "../feature-levels.ts";
 import { GroupRecords } from "../groups/group-records.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, PARTITION_KIND } from "../metadata/names.ts";
+import { hasRecordedMove } from "../node/address-change.ts";
 import { readStoredMembers } from "../node/stored-members.ts";
 import { nextStartMs, type Abandonment } from "./abandonment.ts";
 import { readMetadata, type ClusterMetadata } from "./cluster-metadata.ts";
@@ -248,8 +249,10 @@ class Planner {
         .join(),
     );
     const isAdopted = (this.#view.data.peers.ownStart?.number ?? 0) > ADOPTED_STARTS;
+    // Until the first membership change, each start stores the addresses from the node's options.
+    const isMoved = was !== is || (before.index === 0 && (await hasRecordedMove(this.#view.data)));
     // Only a forced log separates a drill from its originals.
-    const mayBeCopy = was !== is && (this.#gone.size > 0 || isAdopted);
+    const mayBeCopy = isMoved && (this.#gone.size > 0 || isAdopted);
     // An only voter agrees with itself, and a corrupt log may not start without the lost nodes.
     const isShared = mustForce(before, [this.#nodeId]) && foundIndex === null;
     // A change of addresses keeps the roles.
