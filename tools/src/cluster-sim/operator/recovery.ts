@@ -64,8 +64,17 @@ export async function loseMachines(
     lost,
     groups,
     accept(groupId, index) {
+      const { term = 0 } =
+        samples
+          .at(-1)
+          ?.replicas.find((each) => each.groupId === groupId && !lost.includes(each.machine)) ?? {};
+      // A leader that no survivor knows writes other entries at the indexes of their uncommitted ones.
       const kept = samples.findLast(({ replicas }) =>
-        replicas.every((each) => each.groupId !== groupId || each.commitIndex <= index),
+        replicas
+          .filter((each) => each.groupId === groupId)
+          .every(
+            (each) => each.commitIndex <= index && (each.role !== "leader" || each.term <= term),
+          ),
       );
       cluster.losses.permit(
         groups.find((each) => each.groupId === groupId)?.subject ?? "",
