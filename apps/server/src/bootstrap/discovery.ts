@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { HostPort } from "@dt/cluster";
+import { CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
 import { errorCode, formatAddress, DISCOVER_COMMAND, RECOVER_COMMAND } from "@dt/cluster/internal";
-import type { Member } from "@dt/raft";
+import { RaftClient, type Member } from "@dt/raft";
 import { RpcClient, RpcServer } from "@dt/rpc";
 import { sharedLookup } from "@dt/rpc/internal";
 import type { Logger } from "pino";
@@ -19,7 +19,7 @@ const SEED_MS = 5000;
 /** Interval of the log line about missing members. */
 const LOG_INTERVAL_MS = 30_000;
 
-/** What an initial member without data has learned about the others. */
+/** What an initial member without data has learned about the others since its process started. */
 export class Discovery {
   readonly #others: readonly number[];
   /** Members that were seen without data. */
@@ -71,7 +71,7 @@ export async function isBootstrapping(
   const { clusterId, listen, rpc } = config;
   const others = config.members.filter((member) => member.nodeId !== nodeId);
   const discovery = new Discovery(others.map((member) => member.nodeId));
-  (await callers.read()).forEach((id) => discovery.onCaller(id));
+  const earlier = await callers.read();
   const server = new RpcServer({ ...rpc, ...security.serverOptions });
   server.commands.on(DISCOVER_COMMAND, (request, body, start, end) => {
     const [cluster, caller] = body.toString("utf8", start, end).split(" ");
@@ -93,17 +93,29 @@ export async function isBootstrapping(
       reconnectMaxMs: PAUSE_MS,
     });
   const clients = others.map(clientOf);
+  const isOlder = async (member: Member, at: number): Promise<boolean> => {
+    if (!(await meet(clients[at] as RpcClient, member, nodeId, config, discovery))) {
+      return false;
+    }
+    if (nodeId === 0 || !earlier.includes(member.nodeId)) {
+      return true;
+    }
+    // A cluster that has had a leader does not need this node, and may have removed it.
+    const lastIndex = await lastIndexOf(member, clusterId, security).catch((error: unknown) =>
+      logger.warn({ error, peer: member.nodeId }, "cannot get a member's status; retrying"),
+    );
+    if (lastIndex === 0) {
+      discovery.onResponse(member.nodeId);
+    }
+    return (lastIndex ?? 0) > 0;
+  };
   try {
     if (nodeId !== 0) {
       await server.listen({ ...listen, exclusive: true });
     }
     for (let loggedMs = -Infinity, hasWarned = false; ;) {
       signal.throwIfAborted();
-      const isThere = await Promise.all(
-        others.map((member, at) =>
-          meet(clients[at] as RpcClient, member, nodeId, config, discovery),
-        ),
-      );
+      const isThere = await Promise.all(others.map(isOlder));
       if (isThere.includes(true)) {
         return false;
       }
@@ -179,7 +191,19 @@ async function askSeed(
   };
 }
 
-/** Returns true if the cluster existed before this node. */
+/** The end of the config group's log on a serving member. Undefined until that group is open. */
+async function lastIndexOf(
+  member: Member,
+  clusterId: string,
+  security: Security,
+): Promise<number | undefined> {
+  const rpc = { ...security.clientOptions, identity: { clusterId } };
+  await using raft = new RaftClient({ endpoints: [member], rpc });
+  const { groups } = await raft.status(member, SEED_MS);
+  return groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.lastIndex;
+}
+
+/** Returns true if the member serves, and this process has not seen it without data. */
 async function meet(
   client: RpcClient,
   member: Member,

@@ -24,7 +24,7 @@ export async function resolveNodeIdentity(
     return { ...asNode(config, identity.nodeId), seeds: members };
   }
   const security = new Security(config.security);
-  // A new node cannot have been removed.
+  // A node without data cannot have been removed.
   const fresh = { ...config, rejoins: false };
   const initialMember = members.find(
     ({ host, port }) => host === advertise.host && port === advertise.port,
@@ -32,8 +32,6 @@ export async function resolveNodeIdentity(
   const initialId = initialMember?.nodeId ?? 0;
   const former = await readFormerMembership(config, logger, fileSystem);
   const callers = new StoredCallers(config, logger, fileSystem);
-  // The others may have bootstrapped, and removed this node while it was down.
-  const isResumed = (await callers.read()).length > 0;
   if (former !== null) {
     logger.info(
       { directory: former.directory },
@@ -41,7 +39,7 @@ export async function resolveNodeIdentity(
     );
   } else if (await isBootstrapping(config, initialId, security, logger, signal, callers)) {
     logger.info({ nodeId: initialId }, "bootstrapping a new cluster");
-    return asNode(isResumed ? config : fresh, initialId);
+    return asNode(fresh, initialId);
   }
   await callers.remove();
   const contacts = contactsOf(config, former);

@@ -33,7 +33,7 @@ export class StoredCallers {
 
   async read(): Promise<readonly number[]> {
     await this.#enqueue(async () => {
-      const lines = (await readText(this.#fileSystem, this.#path))?.split("\n") ?? [];
+      const lines = (await readText(this.#fileSystem, this.#path))?.split(/\r?\n/u) ?? [];
       const ids = this.#config.members.map(({ nodeId }) => nodeId);
       this.#ids = ids.filter((id) => lines.includes(this.#lineOf(id)));
     });

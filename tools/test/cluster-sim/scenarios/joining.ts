@@ -39,9 +39,10 @@ async function loseInitialMembers(world: World, emptied: number, hasSeed: boolea
   assert.match((await cluster.complete("kv get key")).stdout, /kept/u);
 }
 
-/** Takes three new pods down at the moment when `count` of them have data. */
-async function interruptBootstrap(world: World, count: number): Promise<void> {
-  const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true });
+/** Starts three pods. When `count` of them have data, the others lose power until `repower`. */
+async function interruptBootstrap(world: World, count: number, isSecured: boolean) {
+  const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true, isSecured });
+  await cluster.createUsers();
   const pods = Array.from({ length: 3 }, () => cluster.addMachine());
   cluster.initialMembers = pods;
   const slow = pods.slice(count);
@@ -52,21 +53,29 @@ async function interruptBootstrap(world: World, count: number): Promise<void> {
     await world.sleep(1);
   }
   assert.equal(started(), count);
-  world.after(1000, inject(cluster, "power", pods));
+  const repower = inject(cluster, "power", slow);
   slow.forEach(({ disk }) => (disk.stallMs = 0));
-  await world.sleep(2000);
-  await settle(cluster);
-  assert.deepEqual(groupsOn(pods)[0].voters, [1, 2, 3]);
-  assert.ok(pods.every(({ disk }) => !disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/discovery`)));
+  await world.sleep(5000);
+  return { cluster, pods, repower };
 }
 
 export const SCENARIOS: Scenarios = {
   async "a cluster forms after a power loss when one pod has bootstrapped"(world) {
-    await interruptBootstrap(world, 1);
+    const { cluster, pods, repower } = await interruptBootstrap(world, 1, true);
+    repower();
+    await settle(cluster);
+    assert.equal(groupsOn(pods)[0].voters.length, 3);
+    assert.ok(pods.every(({ disk }) => !disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/discovery`)));
   },
 
-  async "the last pod keeps its id after a power loss when two have bootstrapped"(world) {
-    await interruptBootstrap(world, 2);
+  async "a pod gets a new id if the others have bootstrapped and removed it during its power loss"(
+    world,
+  ) {
+    const { cluster, pods, repower } = await interruptBootstrap(world, 2, false);
+    await cluster.complete("cluster remove 3 --yes");
+    repower();
+    await settle(cluster);
+    assert.deepEqual(groupsOn(pods)[0].voters, [1, 2, 4]);
   },
 
   async "abandoned initial members join through their last known peers"(world) {
