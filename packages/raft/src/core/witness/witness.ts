@@ -115,6 +115,8 @@ export class Witness {
     const isSoon = nowMs - this.releasedMs < 2 * pauseMs;
     this.pauseMs = isSoon ? Math.min(2 * pauseMs, MAX_PAUSE_MS) : firstPauseMs;
     this.aim = WitnessAim.follow;
+    // The leader reads first. One that can send but not receive would otherwise keep the other replica from taking over.
+    this.seen = null;
     this.followingSinceMs = nowMs;
   }
 
