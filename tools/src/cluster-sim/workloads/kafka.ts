@@ -12,6 +12,8 @@ import type { Activity, Application, Workload } from "./application.ts";
 import { TopicHistory } from "./topic-history.ts";
 
 const TOPIC = "orders";
+/** A new idempotent producer of kafkajs asks for all topics, and fails if any partition has no leader. */
+const NEEDS = [TOPIC, CONFIG, "events", "jobs", "scratch"];
 const GROUP = "kafka-group";
 const PORT = 9092;
 /** The servers need these in `Layout.settings`. */
@@ -33,7 +35,7 @@ export const kafka: Workload = async (app, random) => {
   }
   // Faults begin when the group has read each partition. With committed offsets, it needs no restart after a restore or a recovery.
   const reads = Array.from({ length: partitions }, (_, partition) =>
-    app.activity(`Kafka reads of partition ${partition}`, TOPIC, COORDINATOR, CONFIG),
+    app.activity(`Kafka reads of partition ${partition}`, COORDINATOR, ...NEEDS),
   );
   for (const name of ["kafka-member-1", "kafka-member-2"].slice(random.int(0, 1))) {
     void app.spawn(name).run(async () => {
@@ -73,7 +75,7 @@ function produce(
   partition: number,
   newValue: () => string,
 ): void {
-  const activity = app.activity(`Kafka sends to partition ${partition}`, TOPIC, CONFIG);
+  const activity = app.activity(`Kafka sends to partition ${partition}`, ...NEEDS);
   const open = (): KafkaJs.Producer =>
     clientOf(app.cluster).producer({ idempotent: true, retry: { retries: 3 } });
   let producer = open();
