@@ -24,6 +24,7 @@ import { AclAge } from "../acl/acl-age.ts";
 import { confirmAcl, isAclUnchanged } from "../acl/acl-changes.ts";
 import { ACL_ROOT } from "../acl/acl-entry.ts";
 import { AclGuard } from "../acl/acl-guard.ts";
+import { AclHandover } from "../acl/acl-handover.ts";
 import { addAclService } from "../acl/acl-service.ts";
 import { explainDenials } from "../acl/command-access.ts";
 import { DenialLog } from "../acl/denial-log.ts";
@@ -489,7 +490,17 @@ class NodeHost {
     const acl = new LocalAcl(stateMachine);
     this.#storedAcl = new StoredAcl(group, log);
     const age = new AclAge(group, () => confirmAcl(group, () => client.witnessRaft));
-    guard.follow(acl, age, this.#storedAcl, this.#settings.security.allowStalePermissions);
+    const { security, logger } = this.#settings;
+    const handover = new AclHandover({
+      raft,
+      group,
+      age,
+      logger,
+      client: () => client.witnessRaft,
+    });
+    guard.follow(acl, age, this.#storedAcl, security.allowStalePermissions, () =>
+      handover.onOutdated(),
+    );
     const hasSpace = (): boolean => this.#space.hasSpace;
     addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
     addDirectoryCommands(commands, group, stateMachine);

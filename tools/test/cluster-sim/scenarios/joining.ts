@@ -45,17 +45,18 @@ async function interruptBootstrap(world: World, count: number, isSecured: boolea
   await cluster.createUsers();
   const pods = Array.from({ length: 3 }, () => cluster.addMachine());
   cluster.initialMembers = pods;
-  const slow = pods.slice(count);
-  slow.forEach(({ disk }) => (disk.stallMs = 100));
-  pods.forEach((pod) => cluster.start(pod));
-  const started = () => pods.filter(({ nodeId }) => nodeId > 0).length;
-  while (started() < count) {
-    await world.sleep(1);
-  }
-  assert.equal(started(), count);
-  const repower = inject(cluster, "power", slow);
-  slow.forEach(({ disk }) => (disk.stallMs = 0));
-  await world.sleep(5000);
+  const late = pods.slice(count);
+  // These respond to the others, but wait for their seed.
+  cluster.seed = cluster.addMachine();
+  cluster.retire([cluster.seed]);
+  late.forEach((pod) => cluster.start(pod));
+  cluster.seed = undefined;
+  pods.slice(0, count).forEach((pod) => cluster.start(pod));
+  await world.sleep(10_000);
+  assert.equal(pods.filter(({ nodeId }) => nodeId > 0).length, count);
+  const repower = inject(cluster, "power", late);
+  // The next start has a reachable seed.
+  late.forEach((pod) => cluster.start(pod));
   return { cluster, pods, repower };
 }
 
