@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger, RaftClient, RaftGroup, RaftServer } from "@dt/raft";
+import { NO_GROUP, nodeService } from "../admin/node-reports.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { MAX_AGE_MS, type AclAge } from "./acl-age.ts";
 
@@ -15,7 +16,7 @@ interface AclHandoverParts {
 
 /**
  * Transfers leadership away from a node whose permissions stay outdated. One broken link to the config group's leader would otherwise
- * make the node's groups unavailable. Only a node with newer metadata takes over, so leadership does not circle during an outage.
+ * make the node's groups unavailable. Only a node with newer metadata takes over, so an outage of the config group causes no series of transfers.
  */
 export class AclHandover {
   readonly #parts: AclHandoverParts;
@@ -48,9 +49,9 @@ export class AclHandover {
     const ahead = led.length === 0 ? [] : await this.#nodesAhead();
     await Promise.all(
       led.map(async (group, at) => {
-        const fit = group.successors().filter(({ nodeId }) => ahead.includes(nodeId));
-        const to = fit[at % fit.length]?.nodeId;
-        if (to !== undefined && !age.isRecent) {
+        const fit = await this.#successors(group, ahead);
+        const to = fit[at % fit.length];
+        if (to !== undefined && group.stopped === null && !age.isRecent) {
           const fields = { groupId: group.groupId, to };
           logger.warn(fields, "transferring leadership because the permissions are outdated");
           await group.transferLeadership(to);
@@ -59,15 +60,29 @@ export class AclHandover {
     );
   }
 
-  /** A node that does not respond is left out. */
+  /** An incomplete replica would give leadership back. */
+  async #successors(group: RaftGroup<never>, ahead: readonly number[]): Promise<number[]> {
+    const ids = group
+      .successors()
+      .map(({ nodeId }) => nodeId)
+      .filter((id) => ahead.includes(id));
+    const isAccepted = await Promise.all(ids.map(async (id) => group.acceptsSuccessor(id)));
+    return ids.filter((_, at) => isAccepted[at] === true);
+  }
+
+  /** A node that is drained or does not respond is left out. */
   async #nodesAhead(): Promise<number[]> {
     const { raft, group, client } = this.#parts;
     const results = await Promise.allSettled(
-      raft.transport.links.reached().map((member) => client().status(member, RESPONSE_MS)),
+      raft.transport.links.reached().map(async (member) => {
+        const service = await nodeService(client(), member, RESPONSE_MS);
+        const { isDrained } = await service.report({ firstGroupId: NO_GROUP });
+        return isDrained ? [] : (await client().status(member, RESPONSE_MS)).groups;
+      }),
     );
     const { appliedIndex } = group.status();
     return results
-      .flatMap((result) => (result.status === "fulfilled" ? result.value.groups : []))
+      .flatMap((result) => (result.status === "fulfilled" ? result.value : []))
       .filter((each) => each.groupId === CONFIG_GROUP_ID && each.appliedIndex > appliedIndex)
       .map(({ nodeId }) => nodeId);
   }

@@ -24,6 +24,11 @@ function leaderOf(cluster: Cluster, at: number): Machine {
   return groupsOn(cluster.machines)[at]?.leader?.machine ?? assert.fail("no leader");
 }
 
+function cutFromConfigLeader(cluster: Cluster, machine: Machine): void {
+  const ends = new Set<unknown>([machine, leaderOf(cluster, 0)]);
+  cluster.world.network.impair((from, to) => from !== to && ends.has(from) && ends.has(to), CUT);
+}
+
 function put(cluster: Cluster): Promise<number> {
   const { user, password = "" } = cluster.login("app");
   const rpc = user === undefined ? {} : { auth: scramCredentials(user, password) };
@@ -51,8 +56,7 @@ export const SCENARIOS: Scenarios = {
     const cluster = await startCluster(world, { isSecured: true });
     const [leader, follower] = await addPair(cluster);
     await cluster.complete("auth grant app write --group 2");
-    const ends = new Set<unknown>([leader, leaderOf(cluster, 0)]);
-    world.network.impair((from, to) => from !== to && ends.has(from) && ends.has(to), CUT);
+    cutFromConfigLeader(cluster, leader);
     await world.sleep(10_000);
     await put(cluster);
     await world.sleep(10_000);
@@ -61,5 +65,20 @@ export const SCENARIOS: Scenarios = {
     await world.sleep(10_000);
     assert.equal(await put(cluster), 2);
     assert.equal(leaderOf(cluster, 1), follower);
+  },
+
+  async "such a node does not transfer its leadership to a drained node"(world) {
+    const cluster = await startCluster(world, { isSecured: true });
+    const [leader, follower] = await addPair(cluster);
+    await cluster.complete(`cluster drain ${follower.nodeId} --yes`);
+    await world.sleep(3000);
+    const term = groupsOn(cluster.machines)[1]?.leader?.term;
+    cutFromConfigLeader(cluster, leader);
+    // The delay limits the rate of the client's retries.
+    world.network.impair(() => true, { delayMs: 20 });
+    await cluster.complete("auth grant app write --group 2");
+    await world.sleep(10_000);
+    await assert.rejects(put(cluster), { code: /^DT_RAFT_(NO_LEADER|OUTCOME_UNKNOWN)$/u });
+    assert.equal(groupsOn(cluster.machines)[1]?.leader?.term, term);
   },
 };
