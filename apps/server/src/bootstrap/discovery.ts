@@ -71,7 +71,7 @@ export async function isBootstrapping(
   const { clusterId, listen, rpc } = config;
   const others = config.members.filter((member) => member.nodeId !== nodeId);
   const discovery = new Discovery(others.map((member) => member.nodeId));
-  const earlier = await callers.read();
+  const earlier = nodeId === 0 ? [] : await callers.read();
   const server = new RpcServer({ ...rpc, ...security.serverOptions });
   server.commands.on(DISCOVER_COMMAND, (request, body, start, end) => {
     const [cluster, caller] = body.toString("utf8", start, end).split(" ");
@@ -97,7 +97,7 @@ export async function isBootstrapping(
     if (!(await meet(clients[at] as RpcClient, member, nodeId, config, discovery))) {
       return false;
     }
-    if (nodeId === 0 || !earlier.includes(member.nodeId)) {
+    if (!earlier.includes(member.nodeId)) {
       return true;
     }
     // A cluster that has had a leader does not need this node, and may have removed it.
