@@ -110,12 +110,15 @@ test("the tools save, verify, recover and repair a service whose rows are only i
           (read) => read.release(),
           ({ code }) => code === "DT_RAFT_COMPACTED",
         );
-    // The limit is a count, because each row waits for the disks.
-    const limit = count + 300;
-    while (!(await Promise.all(nodes.map(isCompacted))).every(Boolean)) {
-      expect(count).toBeLessThan(limit);
+    // These rows have no time limit, because each waits for the disks.
+    for (let row = 0; row < 60; row++) {
       await add();
     }
+    // Compacted entries stay readable until they expire from memory.
+    await until("the compaction", async () => {
+      await add();
+      return (await Promise.all(nodes.map(isCompacted))).every(Boolean);
+    });
     await close();
   };
   await age([1, 2, 3], "old");
