@@ -447,4 +447,11 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason:
       "its setup expects a recovery to force a group that keeps its majority, which could discard writes",
   },
+  {
+    releases: ["715ebb5a"],
+    file: "apps/bench/test/service-bench.test.ts",
+    tests: ["measures each load on both sides"],
+    kind: "internals",
+    reason: "it allows no further field in a row of the report",
+  },
 ];
