@@ -155,26 +155,27 @@ test(
     const { groups } = await topics.create({ name: TOPIC, options: { retentionMs: 1000 } });
     const message = { value: Buffer.alloc(1000, "x") };
     const batch = Array.from({ length: 1000 }, () => message);
-    const sizes: number[] = [];
-    const memory: number[] = [];
+    const directories = cluster.nodes.map(({ dataDir }) => join(dataDir, String(groups[0])));
     let written = 0;
-    const settledMs = performance.now() + SETTLED_MS;
-    const endMs = settledMs + MINUTES * 60_000;
-    while (performance.now() < endMs) {
-      await producer.sendBatch(TOPIC, batch);
-      written++;
-      await new Promise((resolve) => setTimeout(resolve, 50));
-      if (written % 50 === 0 && performance.now() > settledMs) {
-        const directories = cluster.nodes.map(({ dataDir }) => join(dataDir, String(groups[0])));
-        sizes.push(Math.max(...directories.map(bytesBelow)) / MIB);
-        memory.push(memoryOf(cluster));
+    /** Writes for `ms`, and until the total is `least` batches of about 1 MiB. Returns the peaks in MiB. */
+    const write = async (ms: number, least = 0) => {
+      const peak = { disk: 0, memory: 0 };
+      const endMs = performance.now() + ms;
+      while (performance.now() < endMs || written < least) {
+        await producer.sendBatch(TOPIC, batch);
+        written++;
+        await new Promise((resolve) => setTimeout(resolve, 50));
+        if (written % 10 === 0) {
+          peak.disk = Math.max(peak.disk, ...directories.map((each) => bytesBelow(each) / MIB));
+          peak.memory = Math.max(peak.memory, memoryOf(cluster));
+        }
       }
-    }
-    const halfOf = (values: readonly number[], from: number): number =>
-      Math.max(...values.slice(from, from + values.length / 2));
-    const half = Math.ceil(sizes.length / 2);
-    expect(written).toBeGreaterThan(2 * halfOf(sizes, 0));
-    expect(halfOf(sizes, half)).toBeLessThan(1.5 * halfOf(sizes, 0));
-    expect(halfOf(memory, half)).toBeLessThan(1.3 * halfOf(memory, 0));
+      return peak;
+    };
+    const first = await write(SETTLED_MS + MINUTES * 30_000);
+    // The rate varies, so only the amount ensures that a log without retention would exceed the bound.
+    const second = await write(MINUTES * 30_000, 2 * first.disk);
+    expect(second.disk).toBeLessThan(1.5 * first.disk);
+    expect(second.memory).toBeLessThan(1.3 * first.memory);
   },
 );
