@@ -1,6 +1,13 @@
+import { AsyncResource } from "node:async_hooks";
 import { readUint64, type ByteWriter } from "@dt/codec";
 import { writeBigUint64 } from "@dt/codec/internal";
-import { Status, type CommandTable, type Encode, type IncomingRequest } from "@dt/rpc";
+import {
+  Status,
+  type CommandTable,
+  type Encode,
+  type Handler,
+  type IncomingRequest,
+} from "@dt/rpc";
 import {
   readSessionPrefix,
   SESSION_PREFIX_BYTES,
@@ -50,18 +57,31 @@ export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>):
     // The server has authorized only the outer command so far.
     const isAllowed = request.connection.allowsLater(inner, request.groupId);
     if (typeof isAllowed === "boolean") {
-      const handle = (): void => request.handleBy(handler, body, bodyStart, end);
+      const handle = (): void => delegate(request, handler, body, bodyStart, end);
       execute(group, request, inner, isAllowed, call, handle);
       return;
     }
     // The body is valid only until this handler returns.
     const copy = Buffer.from(body.subarray(bodyStart, end));
-    const handle = (): void => request.handleBy(handler, copy, 0, copy.length);
+    const handle = (): void => delegate(request, handler, copy, 0, copy.length);
     isAllowed.then(
       (decision) => execute(group, request, inner, decision, call, handle),
       (error: unknown) => request.reject(error),
     );
   });
+}
+
+/** Must run inside `inSession`. */
+function delegate(
+  request: IncomingRequest,
+  handler: Handler,
+  body: Buffer,
+  start: number,
+  end: number,
+): void {
+  // `handleBy` returns to the async context of `wrapHandler`. That context lacks the session call, so a retry would be applied again.
+  request.scope &&= new AsyncResource("DT_RPC_REQUEST");
+  request.handleBy(handler, body, start, end);
 }
 
 function execute<R>(
