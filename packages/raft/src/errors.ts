@@ -248,6 +248,11 @@ export type RaftFault =
    */
   | { readonly code: "DT_RAFT_COMMAND_FAILED"; readonly reason: string }
   /**
+   * The retry of a session call wrote a different command to `createStateMachine`. Only the first command was applied.
+   * Remedy: Derive the command from the call's own request, or set `allowChangedRetries`.
+   */
+  | { readonly code: "DT_RAFT_RETRY_CHANGED" }
+  /**
    * A stream of `createGroupClient` lost its node, which may have executed the request.
    * Remedy: Pass the request as a function of the last message, so that the stream resumes.
    */
@@ -351,6 +356,7 @@ export type RaftFault =
 /** Codes after which a write may have been executed although it was not acknowledged. */
 const MAY_HAVE_EXECUTED: ReadonlySet<RaftFault["code"]> = new Set([
   "DT_RAFT_COMMAND_FAILED",
+  "DT_RAFT_RETRY_CHANGED",
   "DT_RAFT_STREAM_INTERRUPTED",
   "DT_RAFT_LEADERSHIP_LOST",
   "DT_RAFT_LOG_FAILED",
@@ -397,6 +403,8 @@ function describe(fault: RaftFault): string {
         : `this node is not the leader; the leader is node ${fault.leader.nodeId} at ${addressText(fault.leader)}`;
     case "DT_RAFT_COMMAND_FAILED":
       return `apply failed, and may have changed the state: ${fault.reason}`;
+    case "DT_RAFT_RETRY_CHANGED":
+      return "this command was not applied, because an earlier attempt of the session call has applied a different one";
     case "DT_RAFT_STREAM_INTERRUPTED":
       return `the stream of ${fault.method} was interrupted; to resume it, pass the request as a function of the last message`;
     case "DT_RAFT_LEADERSHIP_LOST":

@@ -270,6 +270,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * learns that the outcome is unknown if the handler may have written. The handler of a session call may write only once.
    * Both rely on the handler's async context, so wrap a write that you pass to a callback queue with `AsyncLocalStorage.bind`.
    * Never combine the data of several calls in one write: a retry of one call would repeat or drop the others. The group batches writes itself.
+   * A retry gets the first result whatever its payload is. The `write` of `createStateMachine` rejects a changed payload.
    */
   write(payload: Uint8Array, bizType: number = 0): Promise<R> {
     return write(this, payload, bizType);

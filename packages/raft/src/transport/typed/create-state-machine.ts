@@ -9,7 +9,14 @@ import type { ReadBarrierOptions } from "../../node/promises/group-promises.ts";
 import { GROUP_OF_MACHINE, type RaftGroup } from "../../node/raft-group.ts";
 import type { StateMachine } from "../../node/state-machine.ts";
 import { snapshotOf, snapshotPauseOf } from "../../node/objects/object-snapshot.ts";
-import { comparedPart, type Outcome, outcomeOfThrown, resultOf } from "./outcome.ts";
+import {
+  comparedPart,
+  decodeOutcome,
+  encodeOutcome,
+  type Outcome,
+  outcomeOfThrown,
+  resultOf,
+} from "./outcome.ts";
 import { restoreValue } from "../../node/objects/restore-value.ts";
 import { StateCheck } from "../../node/objects/state-check.ts";
 import { startCounting } from "../../node/promises/handler-writes.ts";
@@ -35,6 +42,12 @@ export interface StateMachineOptions<State, Command, Result> {
     command: Command,
     entry: { readonly timestampMs: number },
   ) => Result;
+  /**
+   * The retry of a session call runs the handler again, but only the first command is applied. By default, `write` rejects with
+   * DT_RAFT_RETRY_CHANGED if the retry's command differs. If true, it resolves with the first result. Set it if commands contain values such as
+   * a random salt or the time. Handlers must then respond only with data from that result, and never combine several calls in one command. Default: false.
+   */
+  readonly allowChangedRetries?: boolean | undefined;
   /** See `StateMachine.replicaCapabilities`. Default: none. */
   readonly replicaCapabilities?: readonly string[] | undefined;
 }
@@ -58,6 +71,7 @@ const RULES = {
     "a synchronous function",
     (apply: unknown) => typeof apply === "function" && !isAsyncFunction(apply),
   ),
+  allowChangedRetries: is.optional(is.boolean),
   replicaCapabilities: is.optional(is.arrayOf(is.string)),
 };
 
@@ -93,7 +107,13 @@ export function createStateMachine<State extends object, Command, Result>(
   options: StateMachineOptions<State, Command, Result>,
 ): ReplicatedState<State, Command, Result> {
   checker.check(options, RULES);
-  const { state: initial, apply, replicaCapabilities = [], ...unknown } = options;
+  const {
+    state: initial,
+    apply,
+    allowChangedRetries = false,
+    replicaCapabilities = [],
+    ...unknown
+  } = options;
   checker.reject(Object.keys(unknown).map((name) => `${name}: unknown option`));
   const problem = new StateCheck(initial).step(Infinity);
   if (problem !== null) {
@@ -118,7 +138,11 @@ export function createStateMachine<State extends object, Command, Result>(
     },
     async write(command) {
       const bytes = Buffer.from(encodeJson(command, "the command", invalid));
-      return resultOf(await group().write(bytes)) as Result;
+      const outcome = await group().write(bytes);
+      if (!allowChangedRetries && outcome.commandCrc !== crc32(bytes)) {
+        throw new RaftError({ code: "DT_RAFT_RETRY_CHANGED" });
+      }
+      return resultOf(outcome) as Result;
     },
     read: async (query, readOptions) => group().readBarrier(() => query(state), readOptions),
     replicaCapabilities,
@@ -126,15 +150,16 @@ export function createStateMachine<State extends object, Command, Result>(
     applyBatch(entries, results) {
       while (entries.next()) {
         const { buf, start, end, timestampMs } = entries;
+        const commandCrc = crc32(buf.subarray(start, end));
         let outcome: Outcome;
         try {
           const result = apply(state, decodeJson(buf, start, end) as Command, { timestampMs });
           if (checksum === 0) {
             warnIfReturned(state, initialBytes, result);
           }
-          outcome = { text: encodeJson(result, "the result", TypeError) };
+          outcome = { text: encodeJson(result, "the result", TypeError), commandCrc };
         } catch (error) {
-          outcome = outcomeOfThrown(error);
+          outcome = outcomeOfThrown(error, commandCrc);
         }
         checksum = crc32(`${comparedPart(outcome)}\n`, checksum);
         results.push(outcome);
@@ -163,8 +188,8 @@ export function createStateMachine<State extends object, Command, Result>(
       }
       outvotedIndex = 0;
     },
-    encodeResult: ({ text }: Outcome) => Buffer.from(text),
-    decodeResult: (bytes): Outcome => ({ text: bytes.toString() }),
+    encodeResult: encodeOutcome,
+    decodeResult: decodeOutcome,
   };
   GROUP_OF_MACHINE.set(machine, null);
   startCounting();

@@ -1,4 +1,4 @@
-// Sessions store these texts; see docs/internals/log-format.md.
+// Sessions store these outcomes; see docs/internals/log-format.md.
 import { ServiceError, Status } from "@dt/rpc";
 import { RAW } from "@dt/rpc/internal";
 import { messageOf } from "@dt/codec/internal";
@@ -6,17 +6,20 @@ import { RaftError } from "../../errors.ts";
 import { discountWrite } from "../../node/promises/handler-writes.ts";
 
 const THROWN = "!";
+const CRC_BYTES = 4;
 
 type Rejection = [status: ServiceError["status"], code: string, message: string, detail: string];
 
 /** The result of `apply` as JSON, or what it threw. */
 export interface Outcome {
   readonly text: string;
+  /** The CRC-32 of the command. */
+  readonly commandCrc: number;
   /** An unexpected error. Its message may differ between replicas, so it is neither stored nor enumerable. */
   readonly cause?: unknown;
 }
 
-export function outcomeOfThrown(thrown: unknown): Outcome {
+export function outcomeOfThrown(thrown: unknown, commandCrc: number): Outcome {
   let cause = thrown;
   try {
     if (thrown instanceof ServiceError) {
@@ -26,12 +29,23 @@ export function outcomeOfThrown(thrown: unknown): Outcome {
       );
       return {
         text: THROWN + JSON.stringify([status, code, message, encoded] satisfies Rejection),
+        commandCrc,
       };
     }
   } catch (error) {
     cause = error;
   }
-  return Object.defineProperty({ text: THROWN }, "cause", { value: cause });
+  return Object.defineProperty({ text: THROWN, commandCrc }, "cause", { value: cause });
+}
+
+export function encodeOutcome({ text, commandCrc }: Outcome): Buffer {
+  const bytes = Buffer.allocUnsafe(CRC_BYTES + Buffer.byteLength(text));
+  bytes.write(text, bytes.writeUInt32BE(commandCrc));
+  return bytes;
+}
+
+export function decodeOutcome(bytes: Buffer): Outcome {
+  return { text: bytes.toString("utf8", CRC_BYTES), commandCrc: bytes.readUInt32BE() };
 }
 
 /** What replicas compare. A new version may reword a rejection. */
