@@ -18,6 +18,7 @@ import {
   forEachPaced,
   groupOf,
   isOffline,
+  relayOf,
   type Caller,
   type TopicPart,
 } from "./handler.ts";
@@ -194,7 +195,7 @@ async function toParts(
 
 /**
  * Polls all leaders without waiting for data. A slow leader does not delay the others for long; its
- * partitions are returned empty, or with an error if they are offline.
+ * partitions are returned empty, or with an error if they are offline or another broker should serve them.
  */
 async function pollNow(
   fetching: Fetching,
@@ -206,9 +207,11 @@ async function pollNow(
   const { host } = fetching;
   const check = async (): Promise<void> => {
     const hasResponse = parts.some(({ nextOffset }) => nextOffset >= 0);
-    await host.brokers();
+    const brokers = await host.brokers();
     const lost = parts.filter(
-      ({ groupId, nextOffset }) => nextOffset < 0 && isOffline(host, groupId),
+      ({ groupId, nextOffset }) =>
+        nextOffset < 0 &&
+        (isOffline(host, groupId) || relayOf(host, brokers, groupId) !== undefined),
     );
     lost.forEach((part) => (part.errorCode = ErrorCode.notLeader));
     if (hasResponse || lost.length > 0) {

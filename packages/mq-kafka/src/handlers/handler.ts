@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { MqCommand, type SeekTarget } from "@dt/mq";
 import { pace, type Reservation } from "@dt/rpc/internal";
 import { decodeOffset, encodeFind } from "@dt/mq/internal";
@@ -55,7 +56,24 @@ export function groupOf(host: KafkaHost, topic: string, index: number): number |
 /** Returns the broker for a group's clients. Every node forwards requests, so any can stand in for the leader. */
 export function brokerIdOf(host: KafkaHost, brokers: readonly Broker[], groupId: number): number {
   const wanted = host.leaderOf(groupId) || host.standInId;
-  return brokers.find(({ nodeId }) => nodeId === wanted)?.nodeId ?? host.nodeId;
+  const found = brokers.find(({ nodeId }) => nodeId === wanted);
+  return (found ?? relayOf(host, brokers, groupId))?.nodeId ?? host.nodeId;
+}
+
+/**
+ * Returns another broker if this node may be unable to reach the group's leader. One broken link can cause that, and the other
+ * brokers can then still forward requests. The choice varies, because more links may be broken.
+ */
+export function relayOf(
+  host: KafkaHost,
+  brokers: readonly Broker[],
+  groupId: number,
+): Broker | undefined {
+  const leader = host.leaderOf(groupId);
+  const { offline = [] } = host.replicasOf?.(groupId) ?? {};
+  const isUnreachable = leader === 0 ? offline.length > 0 : offline.includes(leader);
+  const others = isUnreachable ? brokers.filter(({ nodeId }) => nodeId !== host.nodeId) : [];
+  return others.length === 0 ? undefined : others[randomInt(others.length)];
 }
 
 /** Whether a partition has no leader and too few replicas to elect one. */

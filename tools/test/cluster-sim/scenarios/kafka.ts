@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
+import { connect } from "@dt/mq";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
 import { brokersAt, clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
@@ -60,6 +61,44 @@ export const SCENARIOS: Scenarios = {
       await untilEqual(() => values, ["a"]);
     },
     { ...LAYOUT, isSecured: true },
+  ),
+
+  "a node that cannot reach one leader sends its Kafka consumer to another node": scripted(
+    async (cluster) => {
+      assert.equal((await cluster.run(`mq topic create ${topic} --partitions 2`)).code, 0);
+      await sleep(5000);
+      const groups = groupsOn(cluster.machines).filter(({ subject }) => subject === topic);
+      const lead = async (nodeId: number, partition: number): Promise<void> => {
+        const line = `cluster transfer ${nodeId} --group ${groups[partition]?.groupId}`;
+        assert.equal((await cluster.run(line)).code, 0);
+      };
+      await lead(1, 0);
+      await lead(1, 1);
+      const producer = (await connect(cluster.endpoints)).producer();
+      const values: string[] = [];
+      const consumer = clientOf(cluster).consumer({ groupId: "billing", maxWaitTimeInMs: 1000 });
+      await consumer.subscribe({ topic, fromBeginning: true });
+      await consumer.run({
+        eachMessage: async ({ message }) => void values.push(String(message.value)),
+      });
+      // The consumer stays at node 1, which now forwards its fetches of partition 0.
+      await lead(2, 0);
+      await producer.send(topic, { value: "a", partition: 0 });
+      await untilEqual(() => values, ["a"]);
+      cluster.cut([cluster.node(1)], [cluster.node(2)]);
+      await sleep(10_000);
+      await producer.send(topic, { value: "b", partition: 0 });
+      await untilEqual(() => values, ["a", "b"]);
+      const admin = clientOf(cluster, cluster.node(1).machine).admin();
+      await admin.connect();
+      // kafkajs asks a random broker.
+      for (let attempt = 0; attempt < 10; attempt++) {
+        const { topics } = await admin.fetchTopicMetadata({ topics: [topic] });
+        const first = topics[0]?.partitions.find(({ partitionId }) => partitionId === 0);
+        assert.notEqual(first?.leader ?? 1, 1);
+      }
+    },
+    LAYOUT,
   ),
 
   "a stopped node is no Kafka broker, but an assignment may name it": scripted(
