@@ -25,7 +25,7 @@ const log = (error: unknown): void => current().onOutput(messageOf(error));
 /** Idempotent producers and a consumer group of kafkajs. Each is replaced only when it gives up. */
 export const kafka: Workload = async (app, random) => {
   const { cluster } = app;
-  const history = new TopicHistory(app, TOPIC);
+  const history = new TopicHistory(app, TOPIC, true);
   const partitions = random.int(1, 2);
   await createTopic(cluster, TOPIC, partitions, drawReplicas(cluster, random));
   for (let partition = 0; partition < partitions; partition++) {

@@ -1,6 +1,11 @@
 import { connect } from "@dt/mq";
 import { checkQueueHistory } from "../../queue-histories/check-queue-history.ts";
-import type { GiveEvent, QueueEvent, ReadEvent } from "../../queue-histories/queue-event.ts";
+import type {
+  GiveEvent,
+  MoveEvent,
+  QueueEvent,
+  ReadEvent,
+} from "../../queue-histories/queue-event.ts";
 import { COORDINATOR } from "../cluster/groups.ts";
 import type { Application, Call } from "./application.ts";
 
@@ -17,13 +22,18 @@ export class TopicHistory {
   readonly #app: Application;
   readonly #topic: string;
   readonly #sends = new Map<string, Call<Position> & { producer: string }>();
-  readonly #steps: (ReadEvent | GiveEvent)[] = [];
+  readonly #steps: (ReadEvent | GiveEvent | MoveEvent)[] = [];
   /** By reader and partition, the first unread offset. The story shows when a reader passes it. */
   readonly #positions = new Map<string, number>();
   /** By consumer or group, the values that it has read. */
   readonly #readers = new Map<string, Set<string>>();
 
-  constructor(app: Application, topic: string) {
+  /** By consumer and partition, the offset after its last read. Null if members follow a new history at once. */
+  readonly #continuations: Map<string, number> | null;
+
+  /** With `isKafka`, a member may read at its old position in a new history until it rejoins. Its group must still read every message. */
+  constructor(app: Application, topic: string, isKafka: boolean = false) {
+    this.#continuations = isKafka ? new Map() : null;
     this.#app = app;
     this.#topic = topic;
   }
@@ -42,9 +52,15 @@ export class TopicHistory {
     const [reader, value] = [group ?? consumer, text.trim()];
     const { losses, world } = this.#app.cluster;
     if (group !== undefined && (losses.covers(this.#topic) || losses.covers(COORDINATOR))) {
+      const step = { consumer, partition: String(partition) };
       // A new history can move a group back without an assignment.
-      this.#steps.push({ event: "give", consumer, partition: String(partition) });
+      this.#steps.push(
+        this.#continuations?.get(`${consumer}/${partition}`) === offset
+          ? { ...step, event: "move", group }
+          : { ...step, event: "give" },
+      );
     }
+    this.#continuations?.set(`${consumer}/${partition}`, offset + 1);
     const expected = this.#positions.get(`${reader}/${partition}`) ?? 0;
     this.#positions.set(`${reader}/${partition}`, Math.max(expected, offset + 1));
     if (offset > expected) {
