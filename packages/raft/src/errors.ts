@@ -404,7 +404,7 @@ function describe(fault: RaftFault): string {
     case "DT_RAFT_COMMAND_FAILED":
       return `apply failed, and may have changed the state: ${fault.reason}`;
     case "DT_RAFT_RETRY_CHANGED":
-      return "this command was not applied, because an earlier attempt of the session call has applied a different one";
+      return "this command was not applied, because an earlier attempt of the session call applied a different one";
     case "DT_RAFT_STREAM_INTERRUPTED":
       return `the stream of ${fault.method} was interrupted; to resume it, pass the request as a function of the last message`;
     case "DT_RAFT_LEADERSHIP_LOST":

@@ -62,7 +62,7 @@ export function brokerIdOf(host: KafkaHost, brokers: readonly Broker[], groupId:
 
 /**
  * Returns another broker if this node may be unable to reach the group's leader. One broken link can cause that, and the other
- * brokers can then still forward requests. The choice varies, because more links may be broken.
+ * brokers can then still forward requests. It picks a random broker, because more links may be broken.
  */
 export function relayOf(
   host: KafkaHost,

@@ -28,7 +28,7 @@ export class TopicHistory {
   /** By consumer or group, the values that it has read. */
   readonly #readers = new Map<string, Set<string>>();
 
-  /** By consumer and partition, the offset after its last read. Null if members follow a new history at once. */
+  /** By consumer and partition, the offset after its last read. Null unless `isKafka`. */
   readonly #continuations: Map<string, number> | null;
 
   /** With `isKafka`, a member may read at its old position in a new history until it rejoins. Its group must still read every message. */
