@@ -76,7 +76,10 @@ export class RawPeer implements FrameSink {
 export async function rawConnect(address: Address): Promise<RawPeer> {
   const socket = connect({ ...address });
   const peer = new RawPeer(socket);
-  await until("the raw peer's connection", () => socket.readyState === "open");
+  // The server can close the connection between two polls.
+  let hasConnected = false;
+  socket.once("connect", () => (hasConnected = true));
+  await until("the raw peer's connection", () => hasConnected);
   return peer;
 }
 
