@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
+import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { Child } from "./child-process.ts";
 import { APPEND, type Page, READ, RETAIN } from "./retaining-commands.ts";
@@ -22,7 +23,10 @@ class Nodes {
   constructor(directory: string, ports: readonly number[]) {
     this.#directory = directory;
     this.#ports = ports;
-    this.client = new RaftClient({ endpoints: ports.map((port) => ({ host: "127.0.0.1", port })) });
+    this.client = new RaftClient({
+      endpoints: ports.map((port) => ({ host: "127.0.0.1", port })),
+      timeoutMs: TIMEOUT_MS,
+    });
     this.admin = new RaftAdmin(this.client, 1);
   }
 
