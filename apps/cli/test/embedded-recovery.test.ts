@@ -89,18 +89,31 @@ function overwrite(file: string, at: number): void {
 test("the tools save, verify, recover and repair a service whose rows are only in its database", async () => {
   const { cwd, endpoints, options, attempt, dt, confirmed, restore, recover } = await site("shop");
   let count = 0;
-  /** Adds rows until each log has compacted all that it had at the start. */
-  const age = async (ids: readonly number[], prefix = ""): Promise<void> => {
-    const served = await Promise.all(ids.map((id) => serve(Shop, options(id, prefix + id))));
-    const close = async () => void (await Promise.all(served.map((each) => each.close())));
-    onTestFinished(close);
+  /** Starts the nodes, and adds one row. */
+  const start = async (ids: readonly number[], prefix: string, durability: "fsync" | "os") => {
+    const served = await Promise.all(
+      ids
+        .map((id) => options(id, prefix + id))
+        .map((each) => serve(Shop, { ...each, storage: { ...each.storage, durability } })),
+    );
     const nodes = served.map(({ node }) => node);
-    await using shop = await connect(Shop, endpoints, PATIENT);
+    const shop = await connect(Shop, endpoints, PATIENT);
+    const close = async () =>
+      void (await Promise.all([shop, ...served].map((each) => each[Symbol.asyncDispose]())));
+    onTestFinished(close);
     const add = async (): Promise<void> => {
       expect(await shop.add()).toBe(++count);
       await replicated(nodes, 2);
     };
     await add();
+    return { nodes, add, close };
+  };
+  /** Adds rows until each log has compacted all that it had at the start. */
+  const age = async (ids: readonly number[], prefix = ""): Promise<void> => {
+    // A tool that appends entries may create a segment of the default size, which these rows never fill.
+    // A change of durability ends that segment.
+    await (await start(ids, prefix, "os")).close();
+    const { nodes, add, close } = await start(ids, prefix, "fsync");
     const index = (nodes[0]?.raft.group(2)?.status().lastIndex ?? 0) + 20;
     const isCompacted = async ({ raft }: RunningNode<unknown>) =>
       raft
