@@ -70,6 +70,27 @@ test.for([false, true])(
 );
 
 test.for([false, true])(
+  "inside wrapHandler, a session call can write twice, in parallel %s",
+  async (isParallel) => {
+    const interceptors = [{ wrapHandler: (_request: unknown, next: () => void) => next() }];
+    const items = createItems();
+    const remote = await serve(
+      await startServers(1, null, {}, { interceptors }),
+      items,
+      async () => {
+        const first = items.write(["first"]);
+        if (!isParallel) {
+          await first;
+        }
+        return (await Promise.all([first, items.write(["second"])]))[0];
+      },
+    );
+    expect(await remote.add("a")).toBe(1);
+    expect(items.state).toEqual(["first", "second", "second"]);
+  },
+);
+
+test.for([false, true])(
   "a call with session %s is not acknowledged if its data was combined with a retry",
   async (session) => {
     const items = createItems();

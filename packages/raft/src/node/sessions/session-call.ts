@@ -11,6 +11,8 @@ export class SessionCall {
   readonly hasResponded: () => boolean;
   hasEntry = false;
   isApplied = false;
+  /** See `allowFurtherEntries`. */
+  endsAtEntry = false;
 
   constructor(id: SessionCallId, stage: object, hasResponded: () => boolean) {
     this.id = id;
@@ -20,7 +22,7 @@ export class SessionCall {
 
   /** If true, further proposals from the handler are outside the session. */
   get isOver(): boolean {
-    return this.isApplied || this.hasResponded();
+    return this.isApplied || (this.endsAtEntry && this.hasEntry) || this.hasResponded();
   }
 }
 
@@ -56,6 +58,11 @@ export function handleCall(call: SessionCall, handler: () => void): void {
   present.run(call, handler);
 }
 
+/** Lets the current call propose more than one entry. The further ones are outside the session, so a retry repeats them. */
+export function allowFurtherEntries(): void {
+  (present.getStore() as SessionCall).endsAtEntry = true;
+}
+
 /** Returns the current call if this stage received it, or null. */
 export function presentCall(stage: object): SessionCall | null {
   const call = present.getStore();
@@ -66,10 +73,10 @@ export function isSessionCall(): boolean {
   return present.getStore() !== undefined;
 }
 
-/** Whether the current call has proposed its entry, and has no response yet. */
+/** Whether the current call has proposed its only entry, and has no response yet. */
 export function hasSessionEntry(): boolean {
   const call = present.getStore();
-  return call !== undefined && call.hasEntry && !call.hasResponded();
+  return call !== undefined && call.hasEntry && !call.endsAtEntry && !call.hasResponded();
 }
 
 /** Runs shared work outside any session call, whichever handler triggered it. */

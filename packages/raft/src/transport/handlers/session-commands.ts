@@ -17,6 +17,7 @@ import {
 } from "../../entry/session-prefix.ts";
 import type { RaftError } from "../../errors.ts";
 import type { RaftGroup } from "../../node/raft-group.ts";
+import { allowFurtherEntries } from "../../node/sessions/session-call.ts";
 import { OPEN_SESSION_COMMAND, SESSION_CALL_COMMAND } from "../wire/commands.ts";
 import { nameOfCommand } from "../wire/command-names.ts";
 import { failRequest } from "./request-failure.ts";
@@ -79,8 +80,12 @@ function delegate(
   start: number,
   end: number,
 ): void {
-  // `handleBy` returns to the async context of `wrapHandler`. That context lacks the session call, so a retry would be applied again.
-  request.scope &&= new AsyncResource("DT_RPC_REQUEST");
+  if (request.scope !== null) {
+    // `handleBy` returns to the async context of `wrapHandler`. That context lacks the session call, so a retry would be applied again.
+    request.scope = new AsyncResource("DT_RPC_REQUEST");
+    // Released versions accept several entries from such a handler.
+    allowFurtherEntries();
+  }
   request.handleBy(handler, body, start, end);
 }
 
