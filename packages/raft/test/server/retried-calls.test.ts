@@ -69,26 +69,25 @@ test.for([false, true])(
   },
 );
 
-test.for([false, true])(
-  "inside wrapHandler, a session call can write twice, in parallel %s",
-  async (isParallel) => {
-    const interceptors = [{ wrapHandler: (_request: unknown, next: () => void) => next() }];
-    const items = createItems();
-    const remote = await serve(
-      await startServers(1, null, {}, { interceptors }),
-      items,
-      async () => {
-        const first = items.write(["first"]);
-        if (!isParallel) {
-          await first;
-        }
-        return (await Promise.all([first, items.write(["second"])]))[0];
-      },
-    );
-    expect(await remote.add("a")).toBe(1);
-    expect(items.state).toEqual(["first", "second", "second"]);
-  },
-);
+test("inside wrapHandler, propose accepts a session call's second entry, and write rejects it", async () => {
+  const interceptors = [{ wrapHandler: (_request: unknown, next: () => void) => next() }];
+  const started = await startServers(1, null, {}, { interceptors });
+  const items = createItems();
+  const propose = (item: string) =>
+    new Promise((succeed, fail) => {
+      const payload = Buffer.from(JSON.stringify([item]));
+      started.servers[0]!.group(1)!.propose(0, payload, 0, payload.length, { succeed, fail });
+    });
+  const rejections: string[] = [];
+  const remote = await serve(started, items, async () => {
+    await Promise.all([propose("first"), propose("second")]);
+    await items.write(["third"]).catch(({ message }) => rejections.push(message));
+    return 1;
+  });
+  await remote.add("a");
+  expect(items.state).toEqual(["first", "second", "second"]);
+  expect(rejections).toEqual(Array(2).fill(expect.stringContaining("can write only once")));
+});
 
 test.for([false, true])(
   "a call with session %s is not acknowledged if its data was combined with a retry",

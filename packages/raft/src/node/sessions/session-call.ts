@@ -58,7 +58,7 @@ export function handleCall(call: SessionCall, handler: () => void): void {
   present.run(call, handler);
 }
 
-/** Lets the current call propose more than one entry. The further ones are outside the session, so a retry repeats them. */
+/** Lets `propose`, but not `write`, accept further entries from the current call. They are outside the session, so a retry repeats them. */
 export function allowFurtherEntries(): void {
   (present.getStore() as SessionCall).endsAtEntry = true;
 }
@@ -73,10 +73,10 @@ export function isSessionCall(): boolean {
   return present.getStore() !== undefined;
 }
 
-/** Whether the current call has proposed its only entry, and has no response yet. */
+/** Whether the current call has proposed its entry, and has no response yet. */
 export function hasSessionEntry(): boolean {
   const call = present.getStore();
-  return call !== undefined && call.hasEntry && !call.endsAtEntry && !call.hasResponded();
+  return call !== undefined && call.hasEntry && !call.hasResponded();
 }
 
 /** Runs shared work outside any session call, whichever handler triggered it. */
