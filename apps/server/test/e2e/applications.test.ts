@@ -102,6 +102,10 @@ test(
           member.sql(`CREATE TABLE IF NOT EXISTS ${table} ()`).then(() => member),
         ),
       );
+    // Patroni never applies a setting that it receives while PostgreSQL is starting.
+    for (const { apiPort } of members) {
+      await retry(async () => expect(await ask(apiPort, "/health")).toMatchObject({ status: 200 }));
+    }
     await site.throughFailures(async (phase) => {
       // One member writes this setting to dt, and the other receives it through its watch.
       const body = JSON.stringify({ postgresql: { parameters: { "test.phase": phase } } });
