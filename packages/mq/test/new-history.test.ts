@@ -12,6 +12,7 @@ import {
   startNode,
   type ClusterSecurity,
 } from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { ServiceError, Status, type AsyncAuthorize } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
@@ -20,6 +21,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { addBroker, offlineQueue } from "../src/broker/index.ts";
 import {
   connect,
+  ConsumerGroups,
   MqCommand,
   type Consumer,
   type GroupConsumer,
@@ -54,6 +56,7 @@ async function start() {
   const file = join(directory, "backup");
   return {
     mq,
+    members,
     directory,
     groupId,
     partition: () => node.raft.group(groupId),
@@ -357,6 +360,25 @@ test("a consumer skips nothing if its permission is revoked as it meets a new hi
   await expect.poll(() => seen.errors).toEqual(["DT_RPC_REMOTE"]);
   const later = follow(consumer);
   await expect.poll(() => later.texts).toEqual(added);
+});
+
+test("a seek holds if the coordinator learns of the partition's history afterwards", async () => {
+  const { mq, members, groupId, save, restore, send, published } = await start();
+  await save();
+  let mayPublish = false;
+  await restore(
+    securedBy((_, command, id) => command !== MqCommand.histories || id === groupId || mayPublish),
+  );
+  await send("new", 3);
+  await using raft = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+  const groups = new ConsumerGroups(raft);
+  await groups.seek("g", "t", { offset: 2 });
+  expect(published()).toBeUndefined();
+  mayPublish = true;
+  await until(published);
+  expect(await groups.describe("g")).toMatchObject({ partitions: [{ offset: 2 }] });
+  const seen = follow(mq.group("g", "t", QUIET));
+  await expect.poll(() => seen.texts).toEqual(["new 2"]);
 });
 
 test("consumers and dead jobs work if authorize permits only the commands of 0.4.0", async () => {

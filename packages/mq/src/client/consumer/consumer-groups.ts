@@ -10,13 +10,14 @@ import {
   type DeleteReply,
   type GroupDescription,
 } from "../../group/group-request.ts";
+import { historyTermOf } from "../../history.ts";
 import { rejectionReason } from "../../rejection.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveClientOptions } from "../client-options.ts";
 import { checkSeek } from "./partition-choice.ts";
 import { toMqError } from "../to-mq-error.ts";
 import { TopicCache } from "../topic-cache.ts";
-import { findOffset } from "./find-offset.ts";
+import { findOffset, findPermittedHistories } from "./find-offset.ts";
 
 /** The progress of a consumer group in one partition. */
 export interface GroupProgress {
@@ -92,18 +93,21 @@ export class ConsumerGroups {
     }
     const wanted = partition === undefined ? groupIds.map((_, at) => at) : [partition];
     const targets = await Promise.all(
-      wanted.map(async (each) => ({
-        partition: each,
-        offset: await this.#find(topic, each, groupIds[each] as number, to),
-      })),
+      wanted.map(async (each) => {
+        const groupId = groupIds[each] as number;
+        // The coordinator may learn of a new history only later, and would then lower an offset without its term.
+        const term = historyTermOf((await findPermittedHistories(this.#channel, groupId)) ?? []);
+        const offset = await this.#find(topic, each, groupId, to);
+        return { partition: each, offset, groupId, historyTerm: term === 0 ? undefined : term };
+      }),
     );
-    const positions = targets.map(({ partition: each, offset }) => [
+    const positions = targets.map(({ partition: each, offset, ...origin }) => [
       partitionName(topic, each),
-      { offset, metadata: "", groupId: groupIds[each] },
+      { offset, metadata: "", ...origin },
     ]);
     const request = { group, memberId: "", positions };
     await this.#call(MqCommand.commit, await this.#topics.coordinatorOf(group), request);
-    return targets;
+    return targets.map(({ partition: each, offset }) => ({ partition: each, offset }));
   }
 
   /**
