@@ -381,6 +381,28 @@ test("a seek holds if the coordinator learns of the partition's history afterwar
   await expect.poll(() => seen.texts).toEqual(["new 2"]);
 });
 
+test.for([
+  [Status.denied, "DT_SERVER_RIGHTS_DENIED"],
+  [Status.invalid, "APP_NO"],
+] as const)(
+  "a seek works if authorize rejects the histories with %s %s",
+  async ([status, code]) => {
+    const { members, save, restore } = await start();
+    await save();
+    await restore(
+      securedBy((_, command) => {
+        if (command === MqCommand.histories) {
+          throw new ServiceError(status, code, "not permitted");
+        }
+        return true;
+      }),
+    );
+    await using raft = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+    const offsets = await new ConsumerGroups(raft).seek("g", "t", "latest");
+    expect(offsets).toEqual([{ partition: 0, offset: 0 }]);
+  },
+);
+
 test("consumers and dead jobs work if authorize permits only the commands of 0.4.0", async () => {
   const { mq, save, restore } = await start();
   await mq.createTopic("dead");

@@ -1,4 +1,5 @@
 import { encodeNothing } from "@dt/codec/internal";
+import type { RpcError } from "@dt/rpc";
 import type { SeekTarget } from "../../command/find.ts";
 import { decodeSummary, type PartitionSummary } from "../../command/describe.ts";
 import { MqCommand } from "../../command/numbers.ts";
@@ -10,14 +11,14 @@ import {
   type DeleteReply,
   type GroupDescription,
 } from "../../group/group-request.ts";
-import { historyTermOf } from "../../history.ts";
 import { rejectionReason } from "../../rejection.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveClientOptions } from "../client-options.ts";
+import { isOutage } from "../outage.ts";
 import { checkSeek } from "./partition-choice.ts";
 import { toMqError } from "../to-mq-error.ts";
 import { TopicCache } from "../topic-cache.ts";
-import { findOffset, findPermittedHistories } from "./find-offset.ts";
+import { findHistories, findOffset } from "./find-offset.ts";
 
 /** The progress of a consumer group in one partition. */
 export interface GroupProgress {
@@ -95,10 +96,9 @@ export class ConsumerGroups {
     const targets = await Promise.all(
       wanted.map(async (each) => {
         const groupId = groupIds[each] as number;
-        // The coordinator may learn of a new history only later, and would then lower an offset without its term.
-        const term = historyTermOf((await findPermittedHistories(this.#channel, groupId)) ?? []);
+        const historyTerm = await this.#historyTerm(groupId);
         const offset = await this.#find(topic, each, groupId, to);
-        return { partition: each, offset, groupId, historyTerm: term === 0 ? undefined : term };
+        return { partition: each, offset, groupId, historyTerm };
       }),
     );
     const positions = targets.map(({ partition: each, offset, ...origin }) => [
@@ -120,6 +120,15 @@ export class ConsumerGroups {
     if (!reply.isDeleted) {
       throw new MqError({ code: "DT_MQ_GROUP_UNKNOWN", group });
     }
+  }
+
+  /** The coordinator may learn of a new history only later, and would then lower an offset that lacks its term. */
+  async #historyTerm(groupId: number): Promise<number | undefined> {
+    const histories = await findHistories(this.#channel, groupId).catch((error: RpcError) =>
+      // An `authorize` may reject only this command, which 0.5.0 did not send here. `#find` reports any other rejection.
+      error.code === "DT_RPC_REMOTE" && !isOutage(error) ? [] : Promise.reject(error),
+    );
+    return histories.at(-1)?.term;
   }
 
   async #find(
