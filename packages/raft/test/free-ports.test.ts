@@ -14,7 +14,7 @@ test("two processes that start their search at the same port get different ports
   expect(others.filter((port) => own.includes(port))).toEqual([]);
 });
 
-test("concurrent calls get different ports", async () => {
+test("concurrent calls get different ports, and none is the HTTP port of another", async () => {
   const ports = await Promise.all([60, 60, 150, 1].map((count) => freePorts(count)));
-  expect(new Set(ports.flat()).size).toBe(271);
+  expect(new Set(ports.flat().flatMap((port) => [port, port + 100])).size).toBe(2 * 271);
 });

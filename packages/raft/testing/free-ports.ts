@@ -7,7 +7,9 @@ import { createServer } from "node:net";
  */
 const FIRST_PORT = 10_000;
 const BLOCK_PORTS = 100;
-const BLOCKS = 100;
+/** `dt dev` also listens 100 above each node's port, so a gap follows each block. */
+const BLOCK_DISTANCE = 200;
+const BLOCKS = 50;
 /** Older blocks are released, so that one process cannot reserve the whole range. */
 const RESERVED_BLOCKS = 4;
 
@@ -49,7 +51,7 @@ async function findPorts(count: number): Promise<number[]> {
 async function reserveNextBlock(): Promise<void> {
   for (let attempt = 0; attempt <= BLOCKS; attempt++) {
     block = (block + 1) % BLOCKS;
-    cursor = FIRST_PORT + block * BLOCK_PORTS;
+    cursor = FIRST_PORT + block * BLOCK_DISTANCE;
     blockEnd = cursor + BLOCK_PORTS;
     const reservation = await bindUdp(cursor);
     if (reservation !== null) {

@@ -39,9 +39,7 @@ export function sharedCluster(options: Partial<ClusterOptions> = {}): Promise<Cl
 /** Like `scratchCluster`, but no node is started, so the test can edit their configuration first. */
 export async function preparedCluster(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
   const [basePort = 0] = await freePorts(options.nodeCount ?? 3);
-  // The HTTP ports would be in a block that `freePorts` gives to another process.
-  const ports = options.http === true ? {} : { basePort };
-  return withCleanup(prepareCluster, { ...ports, ...options }, onTestFinished);
+  return withCleanup(prepareCluster, { basePort, ...options }, onTestFinished);
 }
 
 async function withCleanup(
