@@ -193,6 +193,7 @@ export function makeGroupParts<R>(
     signal,
     transport,
     drawSecret,
+    logger,
   });
   const reads = new ReadStage({
     core,

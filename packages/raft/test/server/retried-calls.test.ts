@@ -12,6 +12,7 @@ import {
 } from "../../src/index.ts";
 import { startServers } from "./server.kit.ts";
 
+const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 const Items = jsonService("Items", { add: unary<string, number>() });
 
 function createItems(allowChangedRetries = false) {
@@ -69,25 +70,31 @@ test.for([false, true])(
   },
 );
 
-test("inside wrapHandler, propose accepts a session call's second entry, and write rejects it", async () => {
-  const interceptors = [{ wrapHandler: (_request: unknown, next: () => void) => next() }];
-  const started = await startServers(1, null, {}, { interceptors });
-  const items = createItems();
-  const propose = (item: string) =>
-    new Promise((succeed, fail) => {
-      const payload = Buffer.from(JSON.stringify([item]));
-      started.servers[0]!.group(1)!.propose(0, payload, 0, payload.length, { succeed, fail });
+test.for([
+  [undefined, ["a", "b"], ["a", "b", "a", "b"], 1],
+  [true, ["a"], ["a"], 0],
+] as const)(
+  "inside wrapHandler, with sessionsInWrapHandler %s, a retry of proposals %j leaves %j",
+  async ([sessionsInWrapHandler, proposed, state, warningCount]) => {
+    const interceptors = [{ wrapHandler: (_request: unknown, next: () => void) => next() }];
+    const warnings: string[] = [];
+    const logger = { ...SILENT, warn: (_: unknown, text: string) => void warnings.push(text) };
+    const started = await startServers(1, null, {}, { interceptors, logger });
+    const items = Object.assign(createItems(), { sessionsInWrapHandler });
+    const propose = (item: string) =>
+      new Promise((succeed, fail) => {
+        const payload = Buffer.from(JSON.stringify([item]));
+        started.servers[0]!.group(1)!.propose(0, payload, 0, payload.length, { succeed, fail });
+      });
+    const remote = await serve(started, items, async () => {
+      await Promise.all(proposed.map(propose));
+      return 1;
     });
-  const rejections: string[] = [];
-  const remote = await serve(started, items, async () => {
-    await Promise.all([propose("first"), propose("second")]);
-    await items.write(["third"]).catch(({ message }) => rejections.push(message));
-    return 1;
-  });
-  await remote.add("a");
-  expect(items.state).toEqual(["first", "second", "second"]);
-  expect(rejections).toEqual(Array(2).fill(expect.stringContaining("can write only once")));
-});
+    await remote.add("a");
+    expect(items.state).toEqual(state);
+    expect(warnings.filter((text) => text.includes("wrapHandler"))).toHaveLength(warningCount);
+  },
+);
 
 test.for([false, true])(
   "a call with session %s is not acknowledged if its data was combined with a retry",

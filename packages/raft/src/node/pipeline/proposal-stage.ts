@@ -17,6 +17,7 @@ import type { ApplyStage } from "./apply-stage.ts";
 import { type DiskHandover, DiskDecision } from "../disk/disk-handover.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import type { GroupAvailability } from "../group-availability.ts";
+import type { Logger } from "../logger.ts";
 import type { ProposalQueue } from "./proposal-queue.ts";
 import { CallProposal, handleCall, presentCall, SessionCall } from "../sessions/session-call.ts";
 import type { SessionStage } from "../sessions/session-stage.ts";
@@ -43,6 +44,7 @@ export interface ProposalParts<R> {
   readonly signal: TurnSignal;
   readonly transport: Pick<RaftTransport, "maxPayloadBytes">;
   readonly drawSecret: () => bigint;
+  readonly logger: Logger;
 }
 
 /** Accepts or rejects a group's writes, and passes them to the core once per turn. */
@@ -51,6 +53,7 @@ export class ProposalStage<R> {
   readonly #queue: ProposalQueue<R>;
   /** Set by the first session call. Until then, proposals skip the session lookup. */
   #hasCalls = false;
+  #hasWarned = false;
   #decision: DiskDecision = DiskDecision.takes;
   /** The deadline until which writes are held for a new leader, or 0; see `loseLeadership`. */
   #heldUntilMs = 0;
@@ -98,6 +101,9 @@ export class ProposalStage<R> {
     }
     const call = this.#hasCalls ? presentCall(this) : null;
     if (call === null) {
+      this.#queue.add(bizType, payload, start, end, proposal);
+    } else if (call.isDetached) {
+      this.#warnOfDetachedCall();
       this.#queue.add(bizType, payload, start, end, proposal);
     } else if (call.hasEntry) {
       // A second entry would be treated as a retry of the first. It would get that result and never be applied.
@@ -288,6 +294,16 @@ export class ProposalStage<R> {
       });
     }
     return null;
+  }
+
+  #warnOfDetachedCall(): void {
+    if (!this.#hasWarned) {
+      this.#hasWarned = true;
+      this.#parts.logger.warn(
+        { groupId: this.#parts.groupId },
+        "a retried session call can be applied twice, because the server has a wrapHandler interceptor; set sessionsInWrapHandler on the state machine",
+      );
+    }
   }
 
   #noSessions(): RaftError {

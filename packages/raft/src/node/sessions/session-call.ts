@@ -11,8 +11,8 @@ export class SessionCall {
   readonly hasResponded: () => boolean;
   hasEntry = false;
   isApplied = false;
-  /** See `allowFurtherEntries`. */
-  endsAtEntry = false;
+  /** If true, `propose` ignores the session. See `StateMachine.sessionsInWrapHandler`. */
+  isDetached = false;
 
   constructor(id: SessionCallId, stage: object, hasResponded: () => boolean) {
     this.id = id;
@@ -22,7 +22,7 @@ export class SessionCall {
 
   /** If true, further proposals from the handler are outside the session. */
   get isOver(): boolean {
-    return this.isApplied || (this.endsAtEntry && this.hasEntry) || this.hasResponded();
+    return this.isApplied || this.hasResponded();
   }
 }
 
@@ -58,9 +58,12 @@ export function handleCall(call: SessionCall, handler: () => void): void {
   present.run(call, handler);
 }
 
-/** Lets `propose`, but not `write`, accept further entries from the current call. They are outside the session, so a retry repeats them. */
-export function allowFurtherEntries(): void {
-  (present.getStore() as SessionCall).endsAtEntry = true;
+/** Sets `isDetached` of the current call, if there is one. */
+export function detachCall(isDetached: boolean): void {
+  const call = present.getStore();
+  if (call !== undefined) {
+    call.isDetached = isDetached;
+  }
 }
 
 /** Returns the current call if this stage received it, or null. */

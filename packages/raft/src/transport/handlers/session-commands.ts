@@ -17,8 +17,12 @@ import {
 } from "../../entry/session-prefix.ts";
 import type { RaftError } from "../../errors.ts";
 import type { RaftGroup } from "../../node/raft-group.ts";
-import { allowFurtherEntries } from "../../node/sessions/session-call.ts";
-import { OPEN_SESSION_COMMAND, SESSION_CALL_COMMAND } from "../wire/commands.ts";
+import { detachCall } from "../../node/sessions/session-call.ts";
+import {
+  FIRST_APPLICATION_COMMAND,
+  OPEN_SESSION_COMMAND,
+  SESSION_CALL_COMMAND,
+} from "../wire/commands.ts";
 import { nameOfCommand } from "../wire/command-names.ts";
 import { failRequest } from "./request-failure.ts";
 import { sessionOwner } from "./session-owner.ts";
@@ -55,16 +59,18 @@ export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>):
       return;
     }
     const bodyStart = start + SESSION_CALL_BYTES;
+    const isDetached =
+      inner >= FIRST_APPLICATION_COMMAND && group.stateMachine.sessionsInWrapHandler !== true;
     // The server has authorized only the outer command so far.
     const isAllowed = request.connection.allowsLater(inner, request.groupId);
     if (typeof isAllowed === "boolean") {
-      const handle = (): void => delegate(request, handler, body, bodyStart, end);
+      const handle = (): void => delegate(request, isDetached, handler, body, bodyStart, end);
       execute(group, request, inner, isAllowed, call, handle);
       return;
     }
     // The body is valid only until this handler returns.
     const copy = Buffer.from(body.subarray(bodyStart, end));
-    const handle = (): void => delegate(request, handler, copy, 0, copy.length);
+    const handle = (): void => delegate(request, isDetached, handler, copy, 0, copy.length);
     isAllowed.then(
       (decision) => execute(group, request, inner, decision, call, handle),
       (error: unknown) => request.reject(error),
@@ -72,9 +78,10 @@ export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>):
   });
 }
 
-/** Must run inside `inSession`. */
+/** Must run inside `inSession`. `isDetached` applies only inside `wrapHandler`. */
 function delegate(
   request: IncomingRequest,
+  isDetached: boolean,
   handler: Handler,
   body: Buffer,
   start: number,
@@ -83,8 +90,7 @@ function delegate(
   if (request.scope !== null) {
     // `handleBy` returns to the async context of `wrapHandler`. That context lacks the session call, so a retry would be applied again.
     request.scope = new AsyncResource("DT_RPC_REQUEST");
-    // Released versions accept several entries from such a handler.
-    allowFurtherEntries();
+    detachCall(isDetached);
   }
   request.handleBy(handler, body, start, end);
 }
