@@ -26,3 +26,4 @@ export { renewSnapshot, type RenewState } from "./node/recovery/renew-snapshot.t
 export { renewEntries } from "./node/recovery/renew-entries.ts";
 export { addLocateCommand } from "./transport/handlers/locate.ts";
 export { NEW_HISTORY_LEVEL } from "./entry/level-payload.ts";
+export { keepSessions } from "./transport/handlers/session-commands.ts";

@@ -47,6 +47,15 @@ for (const { state, seats, requirement } of VARIANTS) {
       });
     });
 
+    test("a write uses its session inside wrapHandler", async () => {
+      const Seats = seats();
+      const interceptors = [{ wrapHandler: (_: unknown, next: () => void) => next() }];
+      const cluster = await Cluster.start(Seats, 1, { interceptors });
+      const client = await cluster.connect(Seats);
+      expect(await client.book({ seat: 1, user: "ann" })).toBe(1);
+      expect(cluster.warnings.get(1)?.join()).not.toContain("wrapHandler");
+    });
+
     test("a key selects the shard", async () => {
       const Seats = seats({ shards: 3, shardBy: "seat" });
       const cluster = await Cluster.start(Seats, 1);

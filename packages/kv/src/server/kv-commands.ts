@@ -1,6 +1,7 @@
 // Hot path: per request. Bench: bench/handlers.bench.ts. No closures, no promises.
 import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { failRequest, RaftError, type ReadWaiter } from "@dt/raft";
+import { keepSessions } from "@dt/raft/internal";
 import type { CommandTable, Handler, IncomingRequest } from "@dt/rpc";
 import { checkBatchGet } from "../command/read/batch-get.ts";
 import {
@@ -96,6 +97,10 @@ export function addKvCommands(
   warnOfUnknown("addKvCommands", options, KV_SERVER_NAMES);
   checkGroup(group, stateMachine);
   addTreeCommands(table, group, stateMachine.tree, USERS, options);
+  keepSessions(
+    group,
+    [...Object.values(PLAIN_WRITES), LEASE_WRITE].map(({ command }) => command),
+  );
   addResponseHeaders(table, group, stateMachine);
 }
 

@@ -18,11 +18,7 @@ import {
 import type { RaftError } from "../../errors.ts";
 import type { RaftGroup } from "../../node/raft-group.ts";
 import { detachCall } from "../../node/sessions/session-call.ts";
-import {
-  FIRST_APPLICATION_COMMAND,
-  OPEN_SESSION_COMMAND,
-  SESSION_CALL_COMMAND,
-} from "../wire/commands.ts";
+import { OPEN_SESSION_COMMAND, SESSION_CALL_COMMAND } from "../wire/commands.ts";
 import { nameOfCommand } from "../wire/command-names.ts";
 import { failRequest } from "./request-failure.ts";
 import { sessionOwner } from "./session-owner.ts";
@@ -40,6 +36,13 @@ const SESSION_KEY_BYTES = 16;
 /** Raft, admin and RPC commands cannot be called in a session. */
 const FIRST_SESSION_COMMAND = 32;
 const ADMINISTRATION = { from: 64, to: 95 } as const;
+
+const keptCommands = new WeakMap<object, ReadonlySet<number>>();
+
+/** Like `StateMachine.sessionsInWrapHandler`, for these commands only. Has no effect if `group` is a wrapper, which may add entries. */
+export function keepSessions(group: object, commands: readonly number[]): void {
+  keptCommands.set(group, new Set([...(keptCommands.get(group) ?? []), ...commands]));
+}
 
 /** Adds the session commands to a group's command table. */
 export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>): void {
@@ -60,7 +63,8 @@ export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>):
     }
     const bodyStart = start + SESSION_CALL_BYTES;
     const isDetached =
-      inner >= FIRST_APPLICATION_COMMAND && group.stateMachine.sessionsInWrapHandler !== true;
+      group.stateMachine.sessionsInWrapHandler !== true &&
+      keptCommands.get(group)?.has(inner) !== true;
     // The server has authorized only the outer command so far.
     const isAllowed = request.connection.allowsLater(inner, request.groupId);
     if (typeof isAllowed === "boolean") {

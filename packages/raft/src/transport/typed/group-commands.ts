@@ -8,7 +8,8 @@ import {
 } from "../../node/promises/handler-writes.ts";
 import { isSessionCall } from "../../node/sessions/session-call.ts";
 import { asServiceError } from "../handlers/request-failure.ts";
-import { FIRST_APPLICATION_COMMAND } from "../wire/commands.ts";
+
+const FIRST_APPLICATION_COMMAND = 256;
 
 /** The commands of a group. Their handlers can leave the errors of the group's promises uncaught. */
 export class GroupCommands extends CommandTable {

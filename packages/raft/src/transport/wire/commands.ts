@@ -35,6 +35,3 @@ export function messageCommand(kind: MessageKind): number {
 export function kindOfCommand(command: number): number {
   return command - FIRST_MESSAGE_COMMAND;
 }
-
-/** Lower commands belong to dt's packages. */
-export const FIRST_APPLICATION_COMMAND = 256;
