@@ -12,7 +12,7 @@ import {
   startNode,
   type ClusterSecurity,
 } from "@dt/cluster";
-import { RaftClient } from "@dt/raft";
+import { RaftClient, RaftGroup } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { ServiceError, Status, type AsyncAuthorize } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
@@ -27,6 +27,7 @@ import {
   type GroupConsumer,
   type JobRef,
 } from "../src/index.ts";
+import { CoordinatorState } from "../src/group/coordinator-state.ts";
 import { PartitionState } from "../src/partition/partition-state.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
@@ -380,6 +381,64 @@ test("a seek holds if the coordinator learns of the partition's history afterwar
   const seen = follow(mq.group("g", "t", QUIET));
   await expect.poll(() => seen.texts).toEqual(["new 2"]);
 });
+
+/** Delays the entries of coordinators as a slow disk does. `release` proposes them in order. */
+function delayCoordinators() {
+  // oxlint-disable-next-line typescript/unbound-method -- it is applied to its group
+  const { propose } = RaftGroup.prototype;
+  const held: (() => void)[] = [];
+  const spy = vi.spyOn(RaftGroup.prototype, "propose");
+  spy.mockImplementation(function (this: RaftGroup<unknown>, ...args) {
+    const run = () => propose.apply(this, args);
+    return this.stateMachine instanceof CoordinatorState ? void held.push(run) : run();
+  });
+  onTestFinished(() => spy.mockRestore());
+  return { held, release: () => (spy.mockRestore(), held.forEach((run) => run())) };
+}
+
+test.for([
+  ["seek", "before", [{ partitions: [{ offset: 1 }] }]],
+  ["seek", "after", [{ partitions: [{ offset: 1 }] }]],
+  ["deletion", "before", []],
+  ["deletion", "after", []],
+] as const)(
+  "a %s holds if it arrives just %s the coordinator stores the new history",
+  async ([action, order, listed]) => {
+    const { members, groupId, save, restore, send } = await start();
+    await using raft = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+    const groups = new ConsumerGroups(raft);
+    await send("old", 3);
+    await groups.seek("g", "t", "latest");
+    await save();
+    let mayPublish = false;
+    await restore(
+      securedBy(
+        (_, command, id) => command !== MqCommand.histories || id === groupId || mayPublish,
+      ),
+    );
+    await groups.describe("g");
+    const { held, release } = delayCoordinators();
+    const publish = () => {
+      const count = held.length;
+      mayPublish = true;
+      return until("the coordinator's own entry", () => held.length > count);
+    };
+    if (order === "after") {
+      await publish();
+    }
+    const done = action === "seek" ? groups.seek("g", "t", { offset: 1 }) : groups.delete("g");
+    if (order === "before") {
+      await until("the request's entry", () => held.length > 0);
+      await publish();
+    } else {
+      // A listing takes longer than the request does to arrive.
+      await groups.list();
+    }
+    release();
+    await done;
+    expect(await groups.list()).toMatchObject(listed);
+  },
+);
 
 test.for([
   [Status.denied, "DT_SERVER_RIGHTS_DENIED"],

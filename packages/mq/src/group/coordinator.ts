@@ -93,8 +93,8 @@ export class Coordinator {
   readonly #forgetMs = new Map<string, number>();
   readonly #classic: ClassicHandler;
   readonly #rewinder: OffsetRewinder;
-  /** The groups whose members are being evicted, or whose offsets are being stored, because of a new history. */
-  readonly #rewinding = new Set<string>();
+  /** The groups whose members are being evicted, or whose offsets are being stored, because of a new history, and the requests that wait for that. */
+  readonly #rewinding = new Map<string, ReadWaiter[]>();
   #waiting: Waiting[] = [];
   /** The version of each group and the revision of the topics at which its partition counts were last found correct. */
   readonly #counted = new WeakMap<ConsumerGroup, string>();
@@ -181,10 +181,12 @@ export class Coordinator {
     );
     on("commit", (request, message: GroupChange & { kind: "commit" }) => {
       const topics = new Set(message.positions.map(([name]) => readPartitionName(name).topic));
+      const commit = (): void =>
+        this.#afterRewind(request, message.group, () => this.#commit(request, message));
       if (message.memberId === "") {
-        this.#ifAllowed(request, message.group, [...topics], () => this.#commit(request, message));
+        this.#ifAllowed(request, message.group, [...topics], commit);
       } else if (this.#allows(request, [...topics])) {
-        this.#commit(request, message);
+        commit();
       }
     });
     on("classic", (request, message: ClassicRequest) =>
@@ -220,7 +222,7 @@ export class Coordinator {
       this.#group.read({
         ready: () => {
           if (this.#allows(request, this.#topicsOf(message.group))) {
-            this.#deleteOffsets(request, message);
+            this.#afterRewind(request, message.group, () => this.#deleteOffsets(request, message));
           }
         },
         fail: (error) => failRequest(request, error),
@@ -230,7 +232,7 @@ export class Coordinator {
       this.#group.read({
         ready: () => {
           if (this.#allows(request, this.#topicsOf(group))) {
-            this.#delete(request, group);
+            this.#afterRewind(request, group, () => this.#delete(request, group));
           }
         },
         fail: (error) => failRequest(request, error),
@@ -439,23 +441,51 @@ export class Coordinator {
 
   /** Evicts members that cannot notice a partition's new history. They rejoin, and continue from the lowered offsets. */
   #rewind(group: string, known: ConsumerGroup): void {
-    const due = this.#rewinding.has(group) ? [] : this.#rewinder.due(known);
-    if (due.length === 0) {
+    if (this.#rewinding.has(group) || this.#rewinder.due(known).length === 0) {
       return;
     }
-    this.#rewinding.add(group);
+    const waiters: ReadWaiter[] = [];
+    this.#rewinding.set(group, waiters);
+    // The next check repeats whatever has failed.
+    const end = (error: RaftError | null): void => {
+      this.#rewinding.delete(group);
+      waiters.forEach((waiter) => (error === null ? waiter.ready() : waiter.fail(error)));
+    };
+    // The offsets would overwrite those of entries in flight, such as a seek. This entry changes nothing, and is applied after them.
+    const barrier = { kind: "forget", group, usedMs: -1 } as const;
+    this.#propose(barrier, { succeed: () => this.#storeDue(group, end), fail: end });
+  }
+
+  #storeDue(group: string, then: (error: RaftError | null) => void): void {
+    const known = this.#find(group);
+    const due = known === null ? [] : this.#rewinder.due(known);
+    if (due.length === 0) {
+      then(null);
+      return;
+    }
     const changes = this.#state.seekChanges(group, due);
     let left = changes.length;
-    // The next check repeats whatever has failed.
-    const end = (): void => {
+    let failure: RaftError | null = null;
+    const end = (error: RaftError | null): void => {
+      failure ??= error;
       if (--left === 0) {
-        this.#rewinding.delete(group);
         this.#classic.forget(group);
+        then(failure);
       }
     };
     // They bypass the queue of rebalances, so that no join comes before the commit.
     for (const change of changes) {
-      this.#propose(change, { succeed: end, fail: end }, false);
+      this.#propose(change, { succeed: () => end(null), fail: end }, false);
+    }
+  }
+
+  /** Runs a request that changes offsets, once the group is not being rewound. */
+  #afterRewind(request: IncomingRequest, group: string, ready: () => void): void {
+    const waiters = this.#rewinding.get(group);
+    if (waiters === undefined) {
+      ready();
+    } else {
+      waiters.push({ ready, fail: (error) => failRequest(request, error) });
     }
   }
 
