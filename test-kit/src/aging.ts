@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
+import { inspect } from "node:util";
 import { until } from "./until.ts";
 
 /** The settings of a server whose logs `compactLogs` can compact. */
@@ -27,11 +28,16 @@ interface Admin {
 
 /** Moves a group, except the config group, to one node and back. Then lets every voter lead it. Resolves with the voters. */
 export async function moveAndElect(admin: Admin, groupId: number): Promise<readonly number[]> {
+  let row: Row | undefined;
   const votersWhen = (isDone: (count: number) => boolean): Promise<readonly number[]> =>
-    until(`the voters of group ${groupId}`, async () => {
-      const { groups } = await admin.look();
-      return groups.find((row) => row.groupId === groupId && isDone(row.voters.length))?.voters;
-    });
+    until(
+      () =>
+        `the voters of group ${groupId}, which is ${inspect(row, { depth: 4, breakLength: Infinity, compact: true })}`,
+      async () => {
+        row = (await admin.look()).groups.find((each) => each.groupId === groupId);
+        return row !== undefined && isDone(row.voters.length) && row.voters;
+      },
+    );
   const voters = await votersWhen((count) => count > 0);
   for (const members of groupId === 1 ? [] : [voters.slice(-1), voters]) {
     await admin.groups.change(groupId, { members });
