@@ -440,6 +440,23 @@ test.for([
   },
 );
 
+test("a deletion that follows a seek in flight deletes the group", async () => {
+  const { members } = await start();
+  await using raft = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+  const groups = new ConsumerGroups(raft);
+  await groups.seek("g", "t", "latest");
+  // The second seek must have a later timestamp.
+  await sleep(5);
+  const { held, release } = delayCoordinators();
+  const seek = groups.seek("g", "t", "earliest");
+  await until(() => held.length === 1);
+  const deletion = groups.delete("g");
+  await until(() => held.length === 2);
+  release();
+  await Promise.all([seek, deletion]);
+  expect(await groups.list()).toEqual([]);
+});
+
 test.for([
   [Status.denied, "DT_SERVER_RIGHTS_DENIED"],
   [Status.invalid, "APP_NO"],

@@ -73,6 +73,8 @@ const REBALANCING: ReadonlySet<GroupChange["kind"]> = new Set(["join", "leave", 
 const MAX_REBALANCES = 4;
 /** The offsets of deleted partitions in one entry. */
 const MAX_PRUNED = 100;
+/** A deletion has no effect if an entry in flight, such as a commit, uses the group first. */
+const DELETE_TRIES = 3;
 /** Clients of earlier versions ignore `isLost`, and need this metadata for `latest`: see `GroupStart`. */
 const LOST_POSITION = { offset: 0, metadata: "dt-latest:0", isLost: true };
 
@@ -94,7 +96,7 @@ export class Coordinator {
   readonly #classic: ClassicHandler;
   readonly #rewinder: OffsetRewinder;
   /** The groups whose members are being evicted, or whose offsets are being stored, because of a new history, and the requests that wait for that. */
-  readonly #rewinding = new Map<string, ReadWaiter[]>();
+  readonly #rewinding = new Map<string, (() => void)[]>();
   #waiting: Waiting[] = [];
   /** The version of each group and the revision of the topics at which its partition counts were last found correct. */
   readonly #counted = new WeakMap<ConsumerGroup, string>();
@@ -444,38 +446,36 @@ export class Coordinator {
     if (this.#rewinding.has(group) || this.#rewinder.due(known).length === 0) {
       return;
     }
-    const waiters: ReadWaiter[] = [];
+    const waiters: (() => void)[] = [];
     this.#rewinding.set(group, waiters);
     // The next check repeats whatever has failed.
-    const end = (error: RaftError | null): void => {
+    const end = (): void => {
       this.#rewinding.delete(group);
-      waiters.forEach((waiter) => (error === null ? waiter.ready() : waiter.fail(error)));
+      waiters.forEach((run) => run());
     };
     // The offsets would overwrite those of entries in flight, such as a seek. This entry changes nothing, and is applied after them.
     const barrier = { kind: "forget", group, usedMs: -1 } as const;
     this.#propose(barrier, { succeed: () => this.#storeDue(group, end), fail: end });
   }
 
-  #storeDue(group: string, then: (error: RaftError | null) => void): void {
+  #storeDue(group: string, then: () => void): void {
     const known = this.#find(group);
     const due = known === null ? [] : this.#rewinder.due(known);
     if (due.length === 0) {
-      then(null);
+      then();
       return;
     }
     const changes = this.#state.seekChanges(group, due);
     let left = changes.length;
-    let failure: RaftError | null = null;
-    const end = (error: RaftError | null): void => {
-      failure ??= error;
+    const end = (): void => {
       if (--left === 0) {
         this.#classic.forget(group);
-        then(failure);
+        then();
       }
     };
     // They bypass the queue of rebalances, so that no join comes before the commit.
     for (const change of changes) {
-      this.#propose(change, { succeed: () => end(null), fail: end }, false);
+      this.#propose(change, { succeed: end, fail: end }, false);
     }
   }
 
@@ -484,9 +484,15 @@ export class Coordinator {
     const waiters = this.#rewinding.get(group);
     if (waiters === undefined) {
       ready();
-    } else {
-      waiters.push({ ready, fail: (error) => failRequest(request, error) });
+      return;
     }
+    waiters.push(() => {
+      try {
+        ready();
+      } catch (error) {
+        request.reject(error);
+      }
+    });
   }
 
   /** Deletes the offsets of deleted partitions. A commit for a new topic with the same name may be in flight, and stays. */
@@ -648,18 +654,22 @@ export class Coordinator {
     return { state, protocolType, protocol, members: group.describe() };
   }
 
-  #delete(request: IncomingRequest, group: string): void {
+  #delete(request: IncomingRequest, group: string, triesLeft: number = DELETE_TRIES): void {
     const known = this.#find(group);
     const reply = (isDeleted: boolean): void =>
       request.reply(encodeJson, { isDeleted } satisfies DeleteReply);
-    if (known?.hasMembers === true || this.#classic.hasMembers(group)) {
+    if (triesLeft === 0 || known?.hasMembers === true || this.#classic.hasMembers(group)) {
       rejectRequest(request, "DT_MQ_GROUP_IN_USE");
     } else if (known === null) {
       reply(false);
     } else {
       this.#change(request, { kind: "forget", group, usedMs: known.usedMs }, () => {
-        this.#classic.forget(group);
-        reply(true);
+        if (this.#find(group) === known) {
+          this.#afterRewind(request, group, () => this.#delete(request, group, triesLeft - 1));
+        } else {
+          this.#classic.forget(group);
+          reply(true);
+        }
       });
     }
   }
