@@ -1,11 +1,10 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Socket } from "node:net";
-import { freePorts } from "@dt/raft/testing";
 import { onTestFinished } from "vitest";
+import { CLOSED_PORT } from "./one-address.ts";
 
 /** Decides which ports the clients of this process can reach. It affects only the connections that are opened after this call. */
-export async function controlClientNetwork() {
-  const [closedPort = 0] = await freePorts(1);
+export function controlClientNetwork() {
   const exempt = new AsyncLocalStorage<true>();
   const open = new Map<Socket, number>();
   let blocked: readonly (number | null)[] = [];
@@ -18,7 +17,7 @@ export async function controlClientNetwork() {
         options.port,
       );
       if (blocked.includes(options.port)) {
-        options.port = closedPort;
+        options.port = CLOSED_PORT;
       }
     }
     return connect.apply(this, args);

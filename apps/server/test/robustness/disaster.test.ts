@@ -104,7 +104,7 @@ async function start(context: TestContext) {
       process.stderr.write(`${secured.lastWarnings()}\n`);
     }
   });
-  const network = await controlClientNetwork();
+  const network = controlClientNetwork();
   const { workloads, visitors } = await startWorkloads(secured);
   await untilProgress(workloads);
   const all = Object.values(workloads);
