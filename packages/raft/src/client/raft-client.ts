@@ -193,7 +193,10 @@ export class RaftClient {
       {
         routes: () => this.#router.routes(),
         onStatus: (reply) => this.#links.noteTimeouts(reply),
-        onMember: (endpoint) => void this.#links.learn(endpoint),
+        onMembers: (members) => {
+          members.forEach((member) => this.#links.learn(member));
+          this.#names.checkMembers(members);
+        },
         onGone: (name) => this.#forget(name),
         learned: () => this.#links.learned(),
         status: (endpoint, groupIds) => this.#statusOf(endpoint, groupIds, this.#timeoutMs),
@@ -432,6 +435,7 @@ export class RaftClient {
         ),
     );
     const found = results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+    this.#names.checkMembers(found);
     const isDeleted = results.some(
       (each) => each.status === "rejected" && saysDeleted(each.reason),
     );

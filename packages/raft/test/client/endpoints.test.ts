@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { LookupFunction } from "node:net";
-import { RpcError, type ByteWriter } from "@dt/rpc";
+import { RpcError, type ByteWriter, type RpcClient } from "@dt/rpc";
 import { NEEDS_LINUX, QUICK, until } from "@dt/test-kit";
 import { onTestFinished, test } from "vitest";
 import {
@@ -31,12 +31,17 @@ const nothing: StateMachine<null> = {
 };
 
 /** A node whose groups respond to COUNT with the node id and to STREAM with a stream of it. */
-async function startNode(own: Member, groups: readonly number[], listen: Endpoint = own) {
+async function startNode(
+  own: Member,
+  groups: readonly number[],
+  listen: Endpoint = own,
+  members: readonly Member[] = [own],
+) {
   const { host, port } = listen;
   const server = new RaftServer({
     clusterId: "test",
     nodeId: own.nodeId,
-    members: [own],
+    members,
     listen: { host, port },
   });
   onTestFinished(() => server.close(0));
@@ -193,6 +198,58 @@ test("a client reconnects when a name moves away from a hung node", NEEDS_LINUX,
   host = "127.0.0.3";
   await startNode({ nodeId: 2, host, port }, [1]);
   assert.equal(await servedBy(client, 1), 2);
+});
+
+/** Two members that are known by a host name. */
+async function namedMembers(): Promise<[Member, Member]> {
+  const [first = 0, second = 0] = await freePorts(2);
+  const host = "localhost";
+  return [
+    { nodeId: 1, host, port: first },
+    { nodeId: 2, host, port: second },
+  ];
+}
+
+function loopback({ port }: Endpoint): Endpoint {
+  return { host: "127.0.0.1", port };
+}
+
+async function peerAt(client: RaftClient, endpoint: Endpoint) {
+  return ((await client.connectTo(endpoint)) as RpcClient).connection?.peer;
+}
+
+test("a client reaches a leader whose name first resolved to a follower", NEEDS_LINUX, async () => {
+  const members = await namedMembers();
+  await Promise.all(members.map((own) => startNode(own, [1], loopback(own), members)));
+  const leaderId = await servedBy(clientOf(members.map(loopback)), 1);
+  const [leader, follower] = leaderId === 1 ? members : [members[1], members[0]];
+  let host = "127.0.0.2";
+  await Relay.start({ host, port: leader.port }, loopback(follower));
+  const client = clientOf(
+    [loopback(follower)],
+    lookupOf(() => [host]),
+  );
+  assert.equal((await peerAt(client, leader))?.nodeId, follower.nodeId);
+  host = "127.0.0.1";
+  assert.equal(await servedBy(client, 1), leaderId);
+});
+
+test("a client reaches a located node after a tunnel to it led to another node", async () => {
+  const [one, two] = await namedMembers();
+  const [port = 0] = await freePorts(1);
+  const backend = { host: "127.0.0.1", port };
+  const gateway = await startNode(one, [1], loopback(one), [one, two]);
+  await startNode(two, [7], backend);
+  addLocateCommand(gateway.rpc.commands, () => [one, two]);
+  const relay = await Relay.start(loopback(two), loopback(one));
+  const client = clientOf([loopback(one)], (name, _options, callback) =>
+    callback(Object.assign(new Error(name), { code: "ENOTFOUND" }), ""),
+  );
+  await client.connectTo(loopback(one));
+  const peer = await peerAt(client, two);
+  assert.deepEqual([peer?.nodeId, peer?.isTunneled], [1, true]);
+  relay.target = backend;
+  assert.equal(await servedBy(client, 7), 2);
 });
 
 test("a node reports the location of a group that it does not host", async () => {

@@ -1,5 +1,6 @@
 import { isIP, type LookupFunction } from "node:net";
 import { createLookup } from "@dt/rpc/internal";
+import type { Member } from "../../entry/config-payload.ts";
 import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 import { addressText } from "../../core/membership/address-text.ts";
@@ -43,7 +44,27 @@ export class EndpointNames {
     );
   }
 
-  /** Reconnects to an unresponsive node if its host name now resolves to other addresses. Never rejects. */
+  /** Checks the connections to a group's members. A stale DNS record can lead to another node, which responds and so is never silent. */
+  checkMembers(members: readonly Member[]): void {
+    for (const member of members) {
+      const link = this.#links.find(member);
+      const peer = link?.client.connection?.peer;
+      if (link === undefined || peer === undefined || peer.nodeId === member.nodeId) {
+        continue;
+      }
+      if (peer.isTunneled !== true) {
+        void this.check(link);
+        continue;
+      }
+      // Only the gateway knows how the name resolves. A node that has replaced the member at the same address is no mistake.
+      const reached = members.find(({ nodeId }) => nodeId === peer.nodeId);
+      if (reached && addressText(reached) !== link.name && isDue(this.#checkedMs, link)) {
+        this.#replace(link);
+      }
+    }
+  }
+
+  /** Reconnects if the link's host name now resolves to other addresses. Never rejects. */
   async check(link: Link): Promise<void> {
     const peer = link.client.connection?.peer.address;
     if (peer === undefined || !isDue(this.#checkedMs, link)) {
@@ -52,9 +73,13 @@ export class EndpointNames {
     const { host, port } = link.endpoint;
     const hosts = await this.#hostsOf(host);
     if (hosts.length > 0 && !hosts.some((each) => addressText({ host: each, port }) === peer)) {
-      this.#links.replace(link);
-      this.#onMoved(link);
+      this.#replace(link);
     }
+  }
+
+  #replace(link: Link): void {
+    this.#links.replace(link);
+    this.#onMoved(link);
   }
 
   /** Resolves to an empty array if the lookup fails. */

@@ -57,6 +57,10 @@ export class Links {
     return this.all().filter(({ name }) => this.#configured.has(name));
   }
 
+  find(endpoint: Endpoint): Link | undefined {
+    return this.#links.get(addressText(endpoint));
+  }
+
   to(endpoint: Endpoint): Link {
     const name = addressText(endpoint);
     let link = this.#links.get(name);

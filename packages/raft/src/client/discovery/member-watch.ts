@@ -1,4 +1,5 @@
 import { Role } from "../../core/output.ts";
+import type { Member } from "../../entry/config-payload.ts";
 import type { GroupStatus, StatusReply } from "../../gen/raft.ts";
 import type { GroupRoute } from "../call/client-call.ts";
 import type { Endpoint } from "./link.ts";
@@ -8,8 +9,8 @@ import { startsHistory } from "../../core/history.ts";
 export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;
   onStatus(reply: StatusReply): void;
-  /** A member was reported. */
-  onMember(endpoint: Endpoint): void;
+  /** The members of a group were reported. */
+  onMembers(members: readonly Member[]): void;
   /** The endpoint has not belonged to any group for a full interval. */
   onGone(name: string): void;
   /** Names of the endpoints that were learned, as opposed to configured. */
@@ -99,9 +100,7 @@ export class MemberWatch {
         endpoints: members,
         names: new Set(members.map(addressText)),
       });
-      for (const member of members) {
-        this.#events.onMember(member);
-      }
+      this.#events.onMembers(members);
     }
   }
 
