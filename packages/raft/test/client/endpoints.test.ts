@@ -80,9 +80,9 @@ function clientOf(
   return client;
 }
 
-function servedBy(client: RaftClient, groupId: number): Promise<number> {
+function servedBy(client: RaftClient, groupId: number, timeoutMs?: number): Promise<number> {
   const decode = (body: Buffer, at: number): number => body.readUInt32BE(at);
-  return client.call(COUNT, groupId, () => {}, null, decode, { idempotent: true });
+  return client.call(COUNT, groupId, () => {}, null, decode, { idempotent: true, timeoutMs });
 }
 
 /** Resolves every name to these addresses. */
@@ -214,8 +214,8 @@ function loopback({ port }: Endpoint): Endpoint {
   return { host: "127.0.0.1", port };
 }
 
-async function peerAt(client: RaftClient, endpoint: Endpoint) {
-  return ((await client.connectTo(endpoint)) as RpcClient).connection?.peer;
+async function channelTo(client: RaftClient, endpoint: Endpoint) {
+  return (await client.connectTo(endpoint)) as RpcClient;
 }
 
 test("a client reaches a leader whose name first resolved to a follower", NEEDS_LINUX, async () => {
@@ -229,9 +229,11 @@ test("a client reaches a leader whose name first resolved to a follower", NEEDS_
     [loopback(follower)],
     lookupOf(() => [host]),
   );
-  assert.equal((await peerAt(client, leader))?.nodeId, follower.nodeId);
+  const held = await channelTo(client, leader);
+  assert.equal(held.connection?.peer.nodeId, follower.nodeId);
   host = "127.0.0.1";
   assert.equal(await servedBy(client, 1), leaderId);
+  assert.equal(held.connection?.peer.nodeId, leaderId);
 });
 
 test("a client reaches a located node after a tunnel to it led to another node", async () => {
@@ -240,16 +242,33 @@ test("a client reaches a located node after a tunnel to it led to another node",
   const backend = { host: "127.0.0.1", port };
   const gateway = await startNode(one, [1], loopback(one), [one, two]);
   await startNode(two, [7], backend);
-  addLocateCommand(gateway.rpc.commands, () => [one, two]);
+  addLocateCommand(gateway.rpc.commands, () => [two]);
   const relay = await Relay.start(loopback(two), loopback(one));
   const client = clientOf([loopback(one)], (name, _options, callback) =>
     callback(Object.assign(new Error(name), { code: "ENOTFOUND" }), ""),
   );
   await client.connectTo(loopback(one));
-  const peer = await peerAt(client, two);
+  const peer = (await channelTo(client, two)).connection?.peer;
   assert.deepEqual([peer?.nodeId, peer?.isTunneled], [1, true]);
   relay.target = backend;
   assert.equal(await servedBy(client, 7), 2);
+});
+
+test("a client stays connected to a node that has replaced a member", NEEDS_LINUX, async () => {
+  const [one, two] = await namedMembers();
+  const server = await startNode(one, [1], loopback(one), [one]);
+  await startNode({ ...two, nodeId: 3 }, [], loopback(two));
+  addLocateCommand(server.rpc.commands, () => [two]);
+  let host = "127.0.0.2";
+  await Relay.start({ host, port: two.port }, loopback(two));
+  const client = clientOf(
+    [loopback(one)],
+    lookupOf(() => [host]),
+  );
+  const { connection } = await channelTo(client, two);
+  host = "127.0.0.1";
+  await assert.rejects(servedBy(client, 7, 1500), { code: "DT_RAFT_NO_LEADER" });
+  assert.equal(connection?.isOpen, true);
 });
 
 test("a node reports the location of a group that it does not host", async () => {

@@ -1,12 +1,18 @@
 import { isIP, type LookupFunction } from "node:net";
+import { ignore } from "@dt/codec/internal";
+import type { Connection } from "@dt/rpc";
 import { createLookup } from "@dt/rpc/internal";
 import type { Member } from "../../entry/config-payload.ts";
+import { STATUS_COMMAND } from "../../transport/wire/commands.ts";
+import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-codec.ts";
 import type { Link } from "./link.ts";
-import type { Links } from "./links.ts";
+import { LEAVE_MS, type Links } from "./links.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 
 /** Minimum interval between lookups of one host name. */
 const PAUSE_MS = 1000;
+/** No group has the id 0. An empty set would request all groups. */
+const NO_GROUP: ReadonlySet<number> = new Set([0]);
 
 /**
  * Tracks endpoints given as host names. Each connection attempt resolves the name itself. This class handles the two
@@ -19,8 +25,9 @@ export class EndpointNames {
   /** The last time of each operation by link name, in performance.now() time. */
   readonly #spreadMs = new Map<string, number>();
   readonly #checkedMs = new Map<string, number>();
+  readonly #verifiedMs = new Map<string, number>();
 
-  /** `onMoved` is called for each link that is replaced or removed. */
+  /** `onMoved` is called for each link that is replaced, reconnected or removed. */
   constructor(links: Links, lookup: LookupFunction | undefined, onMoved: (link: Link) => void) {
     this.#links = links;
     this.#lookup = lookup ?? createLookup();
@@ -44,42 +51,50 @@ export class EndpointNames {
     );
   }
 
-  /** Checks the connections to a group's members. A stale DNS record can lead to another node, which responds and so is never silent. */
+  /** Reconnects to an unresponsive node if its host name now resolves to other addresses. Never rejects. */
+  async check(link: Link): Promise<void> {
+    const peer = link.client.connection?.peer.address;
+    if (peer !== undefined && isDue(this.#checkedMs, link) && (await this.#hasMoved(link, peer))) {
+      this.#links.replace(link);
+      this.#onMoved(link);
+    }
+  }
+
+  /** Reconnects to the members for which a stale DNS record has led to another node. That node responds, so `check` never runs. */
   checkMembers(members: readonly Member[]): void {
     for (const member of members) {
       const link = this.#links.find(member);
-      const peer = link?.client.connection?.peer;
-      if (link === undefined || peer === undefined || peer.nodeId === member.nodeId) {
-        continue;
-      }
-      if (peer.isTunneled !== true) {
-        void this.check(link);
-        continue;
-      }
-      // Only the gateway knows how the name resolves. A node that has replaced the member at the same address is no mistake.
-      const reached = members.find(({ nodeId }) => nodeId === peer.nodeId);
-      if (reached && addressText(reached) !== link.name && isDue(this.#checkedMs, link)) {
-        this.#replace(link);
+      const connection = link?.client.connection;
+      const isOther = connection?.isOpen === true && connection.peer.nodeId !== member.nodeId;
+      if (link !== undefined && isOther && isDue(this.#verifiedMs, link)) {
+        void this.#verify(link, connection);
       }
     }
   }
 
-  /** Reconnects if the link's host name now resolves to other addresses. Never rejects. */
-  async check(link: Link): Promise<void> {
-    const peer = link.client.connection?.peer.address;
-    if (peer === undefined || !isDue(this.#checkedMs, link)) {
+  /** Never rejects. */
+  async #verify(link: Link, connection: Connection): Promise<void> {
+    const { address, isTunneled } = connection.peer;
+    // Only the gateway of a tunnel knows how the name resolves.
+    if (isTunneled !== true && !(await this.#hasMoved(link, address))) {
       return;
     }
-    const { host, port } = link.endpoint;
-    const hosts = await this.#hostsOf(host);
-    if (hosts.length > 0 && !hosts.some((each) => addressText({ host: each, port }) === peer)) {
-      this.#replace(link);
+    // If the query fails, the next report of the members repeats it.
+    const status = await connection
+      .call(STATUS_COMMAND, 0, PAUSE_MS, encodeGroupIds, NO_GROUP, decodeStatusReply)
+      .catch(ignore);
+    // A node that announces this address has replaced the member, and the connection is correct.
+    if (status?.address !== undefined && status.address !== link.name) {
+      // The link stays, because the application may hold its channel.
+      void connection.close({ drainMs: LEAVE_MS });
+      this.#onMoved(link);
     }
   }
 
-  #replace(link: Link): void {
-    this.#links.replace(link);
-    this.#onMoved(link);
+  /** Whether the link's host name resolves, but no longer to `address`. */
+  async #hasMoved({ endpoint: { host, port } }: Link, address: string): Promise<boolean> {
+    const hosts = await this.#hostsOf(host);
+    return hosts.length > 0 && !hosts.some((each) => addressText({ host: each, port }) === address);
   }
 
   /** Resolves to an empty array if the lookup fails. */
