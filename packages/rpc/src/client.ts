@@ -13,6 +13,7 @@ import { processWheel } from "./util/deadline-wheel.ts";
 import { Dial, type DialDeps } from "./handshake/dial.ts";
 import { FallbackDial } from "./tunnel/fallback-dial.ts";
 import { drainTimeOf } from "./connection/drain-time.ts";
+import { GOAWAY_DRAIN_MS } from "./connection/lifecycle.ts";
 import { ErrorLog } from "./logging/error-log.ts";
 import { GuardedLogger } from "./logging/guarded-logger.ts";
 import { Listeners } from "./util/listeners.ts";
@@ -239,6 +240,13 @@ export class RpcClient extends Caller {
   /** Closes the connections gracefully. The client then reconnects, unless it is closed. @internal */
   async closeConnections(options: CloseOptions): Promise<void> {
     await Promise.all([...this.#connections].map((connection) => connection.close(options)));
+  }
+
+  /** Replaces a connection as after a goaway. The client reconnects at once, and calls in flight can complete. @internal */
+  retire(connection: api.Connection): void {
+    void connection.close({ drainMs: GOAWAY_DRAIN_MS });
+    this.#onLost(connection, null);
+    this.retryNow();
   }
 
   /** Like `Connection.start`. Fails with DT_RPC_NOT_CONNECTED while there is no connection. */

@@ -226,11 +226,14 @@ test("a client reaches a leader whose name first resolved to a follower", NEEDS_
   let host = "127.0.0.2";
   await Relay.start({ host, port: leader.port }, loopback(follower));
   const client = clientOf(
-    [loopback(follower)],
+    [leader],
     lookupOf(() => [host]),
   );
   const held = await channelTo(client, leader);
   assert.equal(held.connection?.peer.nodeId, follower.nodeId);
+  // An open stream keeps the old connection from closing.
+  const method = { command: STREAM, encode: () => {}, decode: () => null };
+  await client.stream(method, 1, () => null, { anyMember: true }).next();
   host = "127.0.0.1";
   assert.equal(await servedBy(client, 1), leaderId);
   assert.equal(held.connection?.peer.nodeId, leaderId);

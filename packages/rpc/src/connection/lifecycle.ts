@@ -13,7 +13,7 @@ import type { Status } from "../wire/status.ts";
 import type { CloseOptions } from "../api.ts";
 
 /** The time that calls in flight get to complete after the peer's goaway. */
-const GOAWAY_DRAIN_MS = 60_000;
+export const GOAWAY_DRAIN_MS = 60_000;
 
 /**
  * Moves a connection from open through leaving to closed. The cause can be a local close, a goaway, a rejection, a

@@ -1,16 +1,18 @@
 import { isIP, type LookupFunction } from "node:net";
-import { ignore } from "@dt/codec/internal";
+import { backoffMs, ignore } from "@dt/codec/internal";
 import type { Connection } from "@dt/rpc";
 import { createLookup } from "@dt/rpc/internal";
-import type { Member } from "../../entry/config-payload.ts";
+import type { MemberAddress } from "../../gen/raft.ts";
 import { STATUS_COMMAND } from "../../transport/wire/commands.ts";
 import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-codec.ts";
 import type { Link } from "./link.ts";
-import { LEAVE_MS, type Links } from "./links.ts";
+import type { Links } from "./links.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 
 /** Minimum interval between lookups of one host name. */
 const PAUSE_MS = 1000;
+/** The longest interval between reconnects of a link that keeps reaching another node. */
+const MAX_PAUSE_MS = 60_000;
 /** No group has the id 0. An empty set would request all groups. */
 const NO_GROUP: ReadonlySet<number> = new Set([0]);
 
@@ -26,6 +28,7 @@ export class EndpointNames {
   readonly #spreadMs = new Map<string, number>();
   readonly #checkedMs = new Map<string, number>();
   readonly #verifiedMs = new Map<string, number>();
+  readonly #reconnects = new WeakMap<Link, number>();
 
   /** `onMoved` is called for each link that is replaced, reconnected or removed. */
   constructor(links: Links, lookup: LookupFunction | undefined, onMoved: (link: Link) => void) {
@@ -61,7 +64,7 @@ export class EndpointNames {
   }
 
   /** Reconnects to the members for which a stale DNS record has led to another node. That node responds, so `check` never runs. */
-  checkMembers(members: readonly Member[]): void {
+  checkMembers(members: readonly MemberAddress[]): void {
     for (const member of members) {
       const link = this.#links.find(member);
       const connection = link?.client.connection;
@@ -85,8 +88,11 @@ export class EndpointNames {
       .catch(ignore);
     // A node that announces this address has replaced the member, and the connection is correct.
     if (status?.address !== undefined && status.address !== link.name) {
+      const count = (this.#reconnects.get(link) ?? 0) + 1;
+      this.#reconnects.set(link, count);
+      this.#verifiedMs.set(link.name, performance.now() + backoffMs(count, PAUSE_MS, MAX_PAUSE_MS));
       // The link stays, because the application may hold its channel.
-      void connection.close({ drainMs: LEAVE_MS });
+      link.client.retire(connection);
       this.#onMoved(link);
     }
   }

@@ -5,7 +5,7 @@ import { Link, type Endpoint, type LinkOptions } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 
 /** How long in-flight calls on a replaced link may take to complete. */
-export const LEAVE_MS = 10_000;
+const LEAVE_MS = 10_000;
 /** The range of election timeouts that a client follows. It assumes the longest until a node reports one, which 0.5.0 does not. */
 const MIN_ELECTION_MS = 150;
 const MAX_ELECTION_MS = 1500;

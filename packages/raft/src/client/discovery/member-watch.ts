@@ -1,6 +1,5 @@
 import { Role } from "../../core/output.ts";
-import type { Member } from "../../entry/config-payload.ts";
-import type { GroupStatus, StatusReply } from "../../gen/raft.ts";
+import type { GroupStatus, MemberAddress, StatusReply } from "../../gen/raft.ts";
 import type { GroupRoute } from "../call/client-call.ts";
 import type { Endpoint } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
@@ -10,7 +9,7 @@ export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;
   onStatus(reply: StatusReply): void;
   /** The members of a group were reported. */
-  onMembers(members: readonly Member[]): void;
+  onMembers(members: readonly MemberAddress[]): void;
   /** The endpoint has not belonged to any group for a full interval. */
   onGone(name: string): void;
   /** Names of the endpoints that were learned, as opposed to configured. */
