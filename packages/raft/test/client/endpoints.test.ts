@@ -239,7 +239,8 @@ test("a client reaches a leader whose name first resolved to a follower", NEEDS_
   assert.equal(held.connection?.peer.nodeId, leaderId);
 });
 
-test("a client reaches a located node after a tunnel to it led to another node", async () => {
+/** Group 7 is on node 2 at `backend`, but the client's tunnel to that node leads to node 1. */
+async function tunnelToWrongNode() {
   const [one, two] = await namedMembers();
   const [port = 0] = await freePorts(1);
   const backend = { host: "127.0.0.1", port };
@@ -251,10 +252,28 @@ test("a client reaches a located node after a tunnel to it led to another node",
     callback(Object.assign(new Error(name), { code: "ENOTFOUND" }), ""),
   );
   await client.connectTo(loopback(one));
-  const peer = (await channelTo(client, two)).connection?.peer;
+  const channel = await channelTo(client, two);
+  const peer = channel.connection?.peer;
   assert.deepEqual([peer?.nodeId, peer?.isTunneled], [1, true]);
+  return { client, channel, relay, backend };
+}
+
+test("a client reaches a located node after a tunnel to it led to another node", async () => {
+  const { client, relay, backend } = await tunnelToWrongNode();
   relay.target = backend;
   assert.equal(await servedBy(client, 7), 2);
+});
+
+test("a client backs off while its tunnel keeps leading to another node", async () => {
+  const { client, channel, relay, backend } = await tunnelToWrongNode();
+  let reconnects = 0;
+  channel.onConnect(() => void reconnects++);
+  const startMs = performance.now();
+  const served = servedBy(client, 7, 60_000);
+  await until("two reconnects", () => reconnects >= 2);
+  relay.target = backend;
+  assert.equal(await served, 2);
+  assert.ok(performance.now() - startMs >= 5000, "three reconnects are 2 s and 3 s apart");
 });
 
 test("a client stays connected to a node that has replaced a member", NEEDS_LINUX, async () => {
