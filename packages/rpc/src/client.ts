@@ -13,7 +13,6 @@ import { processWheel } from "./util/deadline-wheel.ts";
 import { Dial, type DialDeps } from "./handshake/dial.ts";
 import { FallbackDial } from "./tunnel/fallback-dial.ts";
 import { drainTimeOf } from "./connection/drain-time.ts";
-import { GOAWAY_DRAIN_MS } from "./connection/lifecycle.ts";
 import { ErrorLog } from "./logging/error-log.ts";
 import { GuardedLogger } from "./logging/guarded-logger.ts";
 import { Listeners } from "./util/listeners.ts";
@@ -87,7 +86,7 @@ export class RpcClient extends Caller {
   readonly #failureListeners: Listeners<[error: RpcError]>;
   /** The current connection, and those that are draining after a goaway. */
   readonly #connections = new Set<api.Connection>();
-  #connection: api.Connection | null = null;
+  #connection: Connection | null = null;
   /** Null without TLS. */
   #secureContext: SecureContext | null;
   #dial: Dial | FallbackDial | null = null;
@@ -242,11 +241,14 @@ export class RpcClient extends Caller {
     await Promise.all([...this.#connections].map((connection) => connection.close(options)));
   }
 
-  /** Replaces a connection as after a goaway. The client reconnects at once, and calls in flight can complete. @internal */
-  retire(connection: api.Connection): void {
-    void connection.close({ drainMs: GOAWAY_DRAIN_MS });
-    this.#onLost(connection, null);
-    this.retryNow();
+  /** Reconnects at once. The old connection stays open until its calls and streams have ended. @internal */
+  retire(): void {
+    const connection = this.#connection;
+    if (connection !== null) {
+      void connection.whenIdle().then(() => connection.close());
+      this.#onLost(connection, null);
+      this.retryNow();
+    }
   }
 
   /** Like `Connection.start`. Fails with DT_RPC_NOT_CONNECTED while there is no connection. */

@@ -21,6 +21,7 @@ import { Relay } from "../server/relay.kit.ts";
 
 const COUNT = 256;
 const STREAM = 257;
+const RECORD = 258;
 
 const nothing: StateMachine<null> = {
   applyBatch(entries: EntryCursor, results: null[]): void {
@@ -218,11 +219,18 @@ async function channelTo(client: RaftClient, endpoint: Endpoint) {
   return (await client.connectTo(endpoint)) as RpcClient;
 }
 
-test("a client reaches a leader whose name first resolved to a follower", NEEDS_LINUX, async () => {
+async function startNamedPair() {
   const members = await namedMembers();
-  await Promise.all(members.map((own) => startNode(own, [1], loopback(own), members)));
+  const servers = await Promise.all(
+    members.map((own) => startNode(own, [1], loopback(own), members)),
+  );
   const leaderId = await servedBy(clientOf(members.map(loopback)), 1);
   const [leader, follower] = leaderId === 1 ? members : [members[1], members[0]];
+  return { servers, leaderId, leader, follower };
+}
+
+test("a client reaches a leader whose name first resolved to a follower", NEEDS_LINUX, async () => {
+  const { leaderId, leader, follower } = await startNamedPair();
   let host = "127.0.0.2";
   await Relay.start({ host, port: leader.port }, loopback(follower));
   const client = clientOf(
@@ -230,13 +238,47 @@ test("a client reaches a leader whose name first resolved to a follower", NEEDS_
     lookupOf(() => [host]),
   );
   const held = await channelTo(client, leader);
-  assert.equal(held.connection?.peer.nodeId, follower.nodeId);
-  // An open stream keeps the old connection from closing.
+  const old = held.connection;
+  assert.equal(old?.peer.nodeId, follower.nodeId);
   const method = { command: STREAM, encode: () => {}, decode: () => null };
-  await client.stream(method, 1, () => null, { anyMember: true }).next();
+  const stream = client.stream(method, 1, () => null, { anyMember: true });
+  await stream.next();
   host = "127.0.0.1";
   assert.equal(await servedBy(client, 1), leaderId);
   assert.equal(held.connection?.peer.nodeId, leaderId);
+  assert.equal(old.isOpen, true, "the stream keeps the old connection open");
+  await stream.return?.();
+  await until("the old connection closes", () => !old.isOpen);
+});
+
+test("writes keep their order while a wrong connection is replaced", NEEDS_LINUX, async () => {
+  const { servers, leader, follower } = await startNamedPair();
+  const received: number[] = [];
+  for (const server of servers) {
+    server.commands(1).on(RECORD, (request, body, at) => {
+      received.push(body.readUInt32BE(at));
+      request.reply(() => {}, null);
+    });
+  }
+  let host = "127.0.0.2";
+  const relay = await Relay.start({ host, port: follower.port }, loopback(leader));
+  await Relay.start({ host, port: leader.port }, loopback(leader));
+  const lookup = lookupOf(() => [host]);
+  const client = clientOf([{ host: follower.host, port: follower.port }], lookup, 100);
+  await servedBy(client, 1);
+  const held = await channelTo(client, follower);
+  relay.delayMs = 200;
+  host = "127.0.0.1";
+  const writes: Promise<null>[] = [];
+  const encode = (writer: ByteWriter, serial: number): void => writer.u32(serial);
+  const write = () => writes.push(client.call(RECORD, 1, encode, writes.length, () => null));
+  const timer = setInterval(write, 10);
+  onTestFinished(() => clearInterval(timer));
+  await until("the client reconnects", () => held.connection?.peer.nodeId === follower.nodeId);
+  clearInterval(timer);
+  write();
+  await Promise.all(writes);
+  assert.deepEqual(received, [...writes.keys()]);
 });
 
 /** Group 7 is on node 2 at `backend`, but the client's tunnel to that node leads to node 1. */
@@ -255,7 +297,7 @@ async function tunnelToWrongNode() {
   const channel = await channelTo(client, two);
   const peer = channel.connection?.peer;
   assert.deepEqual([peer?.nodeId, peer?.isTunneled], [1, true]);
-  return { client, channel, relay, backend };
+  return { client, channel, gateway, relay, backend };
 }
 
 test("a client reaches a located node after a tunnel to it led to another node", async () => {
@@ -265,21 +307,23 @@ test("a client reaches a located node after a tunnel to it led to another node",
 });
 
 test("a client backs off while its tunnel keeps leading to another node", async () => {
-  const { client, channel, relay, backend } = await tunnelToWrongNode();
-  let reconnects = 0;
-  channel.onConnect(() => void reconnects++);
+  const { client, channel, gateway, relay, backend } = await tunnelToWrongNode();
+  const { connection } = channel;
+  const { counters } = gateway.rpc;
+  const closed = counters.connectionsClosed;
   const startMs = performance.now();
   const served = servedBy(client, 7, 60_000);
-  await until("two reconnects", () => reconnects >= 2);
+  await until("two probes", () => counters.connectionsClosed >= closed + 2);
+  assert.equal(channel.connection, connection);
   relay.target = backend;
   assert.equal(await served, 2);
-  assert.ok(performance.now() - startMs >= 5000, "three reconnects are 2 s and 3 s apart");
+  assert.ok(performance.now() - startMs >= 5000, "three probes are 2 s and 3 s apart");
 });
 
 test("a client stays connected to a node that has replaced a member", NEEDS_LINUX, async () => {
   const [one, two] = await namedMembers();
   const server = await startNode(one, [1], loopback(one), [one]);
-  await startNode({ ...two, nodeId: 3 }, [], loopback(two));
+  await startNode({ ...loopback(two), nodeId: 3 }, []);
   addLocateCommand(server.rpc.commands, () => [two]);
   let host = "127.0.0.2";
   await Relay.start({ host, port: two.port }, loopback(two));
@@ -287,10 +331,11 @@ test("a client stays connected to a node that has replaced a member", NEEDS_LINU
     [loopback(one)],
     lookupOf(() => [host]),
   );
-  const { connection } = await channelTo(client, two);
+  const channel = await channelTo(client, two);
+  const { connection } = channel;
   host = "127.0.0.1";
   await assert.rejects(servedBy(client, 7, 1500), { code: "DT_RAFT_NO_LEADER" });
-  assert.equal(connection?.isOpen, true);
+  assert.equal(channel.connection, connection);
 });
 
 test("a node reports the location of a group that it does not host", async () => {

@@ -14,6 +14,8 @@ export class Relay {
   taken = 0;
   /** The bandwidth of each connection in each direction. */
   bytesPerSecond = Number.POSITIVE_INFINITY;
+  /** The latency in each direction. */
+  delayMs = 0;
   #sockets = new Set<Socket>();
   readonly #hanging = new Set<Socket>();
 
@@ -69,7 +71,10 @@ export class Relay {
   }
 
   #pass(from: Socket, to: Socket): void {
-    from.on("data", (chunk: Buffer) => void this.#send(from, to, chunk));
+    from.on("data", (chunk: Buffer) => {
+      const send = (): void => void this.#send(from, to, chunk);
+      return this.delayMs > 0 ? setTimeout(send, this.delayMs) : send();
+    });
     from.on("close", () => {
       if (!this.#hanging.has(from)) {
         to.destroy();

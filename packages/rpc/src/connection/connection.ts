@@ -264,6 +264,11 @@ export class Connection extends Caller implements api.Connection {
     this.#nackListeners.add(listener);
   }
 
+  /** See `Lifecycle.whenIdle`. @internal */
+  whenIdle(): Promise<void> {
+    return this.#lifecycle.whenIdle();
+  }
+
   close(options: CloseOptions = {}): Promise<void> {
     const closed = this.#lifecycle.close(options);
     if (this.#stopping !== null) {

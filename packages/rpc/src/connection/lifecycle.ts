@@ -5,6 +5,7 @@ import { encodeRejection } from "../handshake/handshake-frame.ts";
 import { IdleWatch } from "./idle-watch.ts";
 import { LINGER_MS, closeGracefully } from "../socket/graceful-close.ts";
 import { Listeners } from "../util/listeners.ts";
+import { MAX_MS } from "../util/option-check.ts";
 import { socketError } from "../socket/socket-error.ts";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { Callback } from "../util/callback.ts";
@@ -13,7 +14,7 @@ import type { Status } from "../wire/status.ts";
 import type { CloseOptions } from "../api.ts";
 
 /** The time that calls in flight get to complete after the peer's goaway. */
-export const GOAWAY_DRAIN_MS = 60_000;
+const GOAWAY_DRAIN_MS = 60_000;
 
 /**
  * Moves a connection from open through leaving to closed. The cause can be a local close, a goaway, a rejection, a
@@ -89,6 +90,11 @@ export class Lifecycle {
       this.#shutDown(null, null, Math.max(drainMs, LINGER_MS));
     }
     await this.#closed;
+  }
+
+  /** Resolves when no call or request is in flight, or the connection has closed. */
+  whenIdle(): Promise<void> {
+    return this.#idleWatch.wait(MAX_MS);
   }
 
   /** See `Connection.destroy`. */

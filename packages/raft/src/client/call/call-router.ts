@@ -359,7 +359,7 @@ export class CallRouter implements CallOwner {
     }
     if (route.leader?.isSuspected === true) {
       // These calls would otherwise be in flight.
-      route.heldLimit = route.leader.suspected?.peer.limits.maxInFlightRequests ?? 0;
+      route.heldLimit = route.leader.client.connection?.peer.limits.maxInFlightRequests ?? 0;
     }
     if (waitingCalls < limit + route.heldLimit) {
       return true;

@@ -1,20 +1,17 @@
 import { isIP, type LookupFunction } from "node:net";
-import { backoffMs, ignore } from "@dt/codec/internal";
+import { backoffMs } from "@dt/codec/internal";
 import type { Connection } from "@dt/rpc";
 import { createLookup } from "@dt/rpc/internal";
 import type { MemberAddress } from "../../gen/raft.ts";
-import { STATUS_COMMAND } from "../../transport/wire/commands.ts";
-import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-codec.ts";
 import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
+import { ping, PING_TIMEOUT_MS } from "./ping.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 
 /** Minimum interval between lookups of one host name. */
 const PAUSE_MS = 1000;
-/** The longest interval between reconnects of a link that keeps reaching another node. */
+/** The longest interval between probes of a link that keeps reaching another node. */
 const MAX_PAUSE_MS = 60_000;
-/** No group has the id 0. An empty set would request all groups. */
-const NO_GROUP: ReadonlySet<number> = new Set([0]);
 
 /**
  * Tracks endpoints given as host names. Each connection attempt resolves the name itself. This class handles the two
@@ -28,7 +25,7 @@ export class EndpointNames {
   readonly #spreadMs = new Map<string, number>();
   readonly #checkedMs = new Map<string, number>();
   readonly #verifiedMs = new Map<string, number>();
-  readonly #reconnects = new WeakMap<Link, number>();
+  readonly #probes = new WeakMap<Link, number>();
 
   /** `onMoved` is called for each link that is replaced, reconnected or removed. */
   constructor(links: Links, lookup: LookupFunction | undefined, onMoved: (link: Link) => void) {
@@ -70,31 +67,39 @@ export class EndpointNames {
       const connection = link?.client.connection;
       const isOther = connection?.isOpen === true && connection.peer.nodeId !== member.nodeId;
       if (link !== undefined && isOther && isDue(this.#verifiedMs, link)) {
-        void this.#verify(link, connection);
+        void this.#verify(link, connection, member.nodeId);
       }
     }
   }
 
-  /** Never rejects. */
-  async #verify(link: Link, connection: Connection): Promise<void> {
+  /** Reconnects only if that reaches the member, because the other node may have replaced it. Never rejects. */
+  async #verify(link: Link, connection: Connection, nodeId: number): Promise<void> {
     const { address, isTunneled } = connection.peer;
+    let pauseMs = 0;
+    this.#verifiedMs.set(link.name, Infinity);
     // Only the gateway of a tunnel knows how the name resolves.
-    if (isTunneled !== true && !(await this.#hasMoved(link, address))) {
-      return;
+    if ((isTunneled === true || (await this.#hasMoved(link, address))) && connection.isOpen) {
+      const count = (this.#probes.get(link) ?? 0) + 1;
+      this.#probes.set(link, count);
+      pauseMs = backoffMs(count, PAUSE_MS, MAX_PAUSE_MS);
+      if ((await this.#links.probe(link)) === nodeId) {
+        this.#retire(link, connection);
+      }
     }
-    // If the query fails, the next report of the members repeats it.
-    const status = await connection
-      .call(STATUS_COMMAND, 0, PAUSE_MS, encodeGroupIds, NO_GROUP, decodeStatusReply)
-      .catch(ignore);
-    // A node that announces this address has replaced the member, and the connection is correct.
-    if (status?.address !== undefined && status.address !== link.name) {
-      const count = (this.#reconnects.get(link) ?? 0) + 1;
-      this.#reconnects.set(link, count);
-      this.#verifiedMs.set(link.name, performance.now() + backoffMs(count, PAUSE_MS, MAX_PAUSE_MS));
-      // The link stays, because the application may hold its channel.
-      link.client.retire(connection);
-      this.#onMoved(link);
-    }
+    this.#verifiedMs.set(link.name, performance.now() + pauseMs);
+  }
+
+  /** New calls wait until the node has received the earlier ones, because they could overtake those on another connection. */
+  #retire(link: Link, connection: Connection): void {
+    link.isRetiring = true;
+    ping(connection, PING_TIMEOUT_MS, (isAlive) => {
+      link.isRetiring = false;
+      if (isAlive === true && link.client.connection === connection) {
+        // The link stays, because the application may hold its channel.
+        link.client.retire();
+        this.#onMoved(link);
+      }
+    });
   }
 
   /** Whether the link's host name resolves, but no longer to `address`. */

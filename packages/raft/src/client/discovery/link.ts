@@ -18,6 +18,8 @@ export class Link {
   usedSincePing: Connection | null = null;
   /** The connection on which a ping is late. */
   suspected: Connection | null = null;
+  /** The connection is about to be replaced, so calls are held back as for a suspected one. */
+  isRetiring = false;
   /** How long a ping is expected to take. */
   roundTripMs = 0;
   /** Whether the node has reported the client's zone. */
@@ -45,6 +47,8 @@ export class Link {
   }
 
   get isSuspected(): boolean {
-    return this.suspected !== null && this.suspected === this.client.connection;
+    return (
+      this.isRetiring || (this.suspected !== null && this.suspected === this.client.connection)
+    );
   }
 }

@@ -1,3 +1,4 @@
+import { ignore } from "@dt/codec/internal";
 import type { ClientDeps, ClientTls, RpcClient } from "@dt/rpc";
 import { Capability, createLookup } from "@dt/rpc/internal";
 import type { StatusReply } from "../../gen/raft.ts";
@@ -23,7 +24,7 @@ export class Links {
   readonly #held = new Set<string>();
   /** Maps each link created by `addAddress` to the configured endpoint that resolved to it. */
   readonly #resolvedFrom = new Map<string, string>();
-  /** Replaced links that still have calls in flight. */
+  /** Probes, and replaced links that still have calls in flight. */
   readonly #leaving = new Set<Link>();
   /** Index of the link that `nextConnected` last returned. */
   #last = 0;
@@ -195,6 +196,16 @@ export class Links {
     }
   }
 
+  /** The id of the node that a new connection to the link's endpoint reaches, or undefined if it fails. */
+  async probe({ endpoint }: Link): Promise<number | undefined> {
+    const probe = this.#create(endpoint);
+    this.#leaving.add(probe);
+    await probe.client.connect().catch(ignore);
+    const nodeId = probe.client.connection?.peer.nodeId;
+    void probe.client.close().then(() => this.#leaving.delete(probe));
+    return nodeId;
+  }
+
   /** Closes all connections at once. The links then reconnect. */
   reconnect(): void {
     for (const { client } of [...this.all(), ...this.#leaving]) {
@@ -214,7 +225,7 @@ export class Links {
 
   async close(): Promise<void> {
     for (const { client } of this.#leaving) {
-      void client.connection?.close();
+      void client.closeConnections({ drainMs: 0 });
     }
     const all = [...this.all(), ...this.#leaving];
     await Promise.all(all.map((link) => link.client.close()));

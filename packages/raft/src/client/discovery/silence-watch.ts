@@ -164,7 +164,9 @@ function onInput(watched: Watched): void {
   watched.receivedMs = watched.connection.receivedMs;
   watched.quietTicks = 0;
   watched.pingTicks = null;
-  watched.link.suspected = null;
+  if (watched.link.suspected === watched.connection) {
+    watched.link.suspected = null;
+  }
 }
 
 function probe(watched: Watched): void {
