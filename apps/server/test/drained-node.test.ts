@@ -28,3 +28,26 @@ test("the leaders of a drained node are spread over the other nodes", async () =
   );
   expect(rest.map((node) => node.leads)).toEqual([0, 0, count]);
 });
+
+test("a drain is rejected if the node's address leads to another node", async () => {
+  const nodes = await startNodes(3);
+  const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
+  const [first, second] = endpoints;
+  const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => raft.close());
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  await admin.until((status) => status.nodes.every(({ reason }) => reason === ""));
+  const connectTo = raft.connectTo.bind(raft);
+  // A stale DNS record has the same effect.
+  raft.connectTo = (to, signal) => connectTo(to.port === first?.port ? (second ?? to) : to, signal);
+
+  await expect(admin.drain(1)).rejects.toMatchObject({
+    fault: { code: "DT_SERVER_WRONG_NODE", nodeId: 1, found: 2 },
+  });
+  const status = await admin.status();
+  expect(status.nodes.map(({ reason, isDrained }) => [reason, isDrained])).toEqual([
+    ["DT_SERVER_WRONG_NODE", false],
+    ["", false],
+    ["", false],
+  ]);
+});

@@ -151,6 +151,16 @@ export type ServerFault =
    */
   | { readonly code: "DT_SERVER_QUORUM_NEEDED"; readonly groupIds: readonly number[] }
   /**
+   * Another node responds at a member's address. The request was not sent.
+   * Remedy: Check the DNS record, and retry.
+   */
+  | {
+      readonly code: "DT_SERVER_WRONG_NODE";
+      readonly nodeId: number;
+      readonly address: string;
+      readonly found: number;
+    }
+  /**
    * Nodes that must respond or lead groups are unreachable or drained. Nothing was changed.
    * Remedy: Start them, or end the drain.
    */
@@ -295,6 +305,8 @@ function describe(fault: ServerFault, cause: unknown): string {
         .join(", ")}`;
     case "DT_SERVER_DRAIN_PENDING":
       return `the drain has not finished: ${fault.problems.join("; ")}`;
+    case "DT_SERVER_WRONG_NODE":
+      return `node ${fault.found} responds at ${fault.address}, the address of node ${fault.nodeId}`;
     case "DT_SERVER_QUORUM_NEEDED":
       return `a stop would leave these groups without a quorum: ${fault.groupIds.join(", ")}`;
     case "DT_SERVER_NODES_AWAY":

@@ -15,7 +15,13 @@ export {
   riskOfDeparture,
   type Risk,
 } from "./admin/fault-tolerance.ts";
-export { askNodes, connectWithin, NO_GROUP, type NodeResponse } from "./admin/node-reports.ts";
+export {
+  askNodes,
+  assertReaches,
+  connectToNode,
+  NO_GROUP,
+  type NodeResponse,
+} from "./admin/node-reports.ts";
 export type { BackupWriter, SavedCluster } from "./backup/backup-writer.ts";
 export { formatMembers } from "./backup/history.ts";
 export { nameGroup } from "./backup/omissions.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
-import { errorCode, MONITOR_COMMANDS } from "@dt/cluster/internal";
+import { connectToNode, errorCode, MONITOR_COMMANDS } from "@dt/cluster/internal";
 import { settled } from "@dt/codec/internal";
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { createClient } from "@dt/rpc";
@@ -74,7 +74,7 @@ function scrapeAll(raft: RaftClient, nodes: readonly Member[]): Promise<NodeScra
   return Promise.all(
     nodes.map(async (node) => {
       try {
-        const channel = await raft.connectTo(node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
+        const channel = await connectToNode(raft, node, RESPONSE_TIMEOUT_MS);
         const options = { commands: MONITOR_COMMANDS, timeoutMs: RESPONSE_TIMEOUT_MS };
         const monitor = createClient(MonitorDefinition, channel, options);
         const { text } = await monitor.metrics({});

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
-import { ENDPOINT_COMMANDS } from "@dt/cluster/internal";
+import { assertReaches, ENDPOINT_COMMANDS } from "@dt/cluster/internal";
 import type { Member, RaftClient } from "@dt/raft";
 import { addService, createClient, RpcError, Status, type CommandTable } from "@dt/rpc";
 import { EndpointsDefinition, type NodeEndpoints } from "../gen/endpoints.ts";
@@ -110,7 +110,9 @@ export class PeerEndpoints {
       return { member, endpoints, addresses: endpoints };
     }
     const { host, port } = member;
-    const node = createClient(EndpointsDefinition, this.#client().channelTo({ host, port }), {
+    const raft = this.#client();
+    const channel = raft.channelTo({ host, port });
+    const node = createClient(EndpointsDefinition, channel, {
       groupId: CONFIG_GROUP_ID,
       commands: ENDPOINT_COMMANDS,
       waitForConnection: true,
@@ -118,6 +120,7 @@ export class PeerEndpoints {
     });
     try {
       const endpoints = await node.find({});
+      assertReaches(raft, channel, member);
       return { member, endpoints, addresses: endpoints };
     } catch (error) {
       const isUp = error instanceof RpcError && error.status === Status.notSupported;

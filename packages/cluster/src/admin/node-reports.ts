@@ -1,8 +1,9 @@
 import { RaftClient, type Member } from "@dt/raft";
 import { createClient, RpcClient, RpcError, type Channel, type ServiceClient } from "@dt/rpc";
-import type { HostPort } from "../address.ts";
+import { formatAddress, type HostPort } from "../address.ts";
 import { REPORT_COMMANDS } from "../commands.ts";
 import { errorCode } from "../error-code.ts";
+import { ServerError } from "../errors.ts";
 import { GroupsDefinition, type NodeReport, type ReportedGroup } from "../gen/groups.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 
@@ -19,15 +20,39 @@ export interface NodeResponse {
   readonly reason: string;
 }
 
-/** Connects to the groups service of one node. Rejects as soon as the connection fails, or with DT_RPC_TIMEOUT. */
+/** Connects to the groups service of one node. Rejects like `connectToNode`. */
 export async function nodeService(
   raft: RaftClient,
-  { host, port }: Member,
+  node: Member,
   timeoutMs: number,
 ): Promise<ServiceClient<typeof GroupsDefinition>> {
-  const channel = await connectWithin(raft, { host, port }, timeoutMs);
+  const channel = await connectToNode(raft, node, timeoutMs);
   const options = { groupId: CONFIG_GROUP_ID, commands: REPORT_COMMANDS, timeoutMs };
   return createClient(GroupsDefinition, channel, options);
+}
+
+/** Like `connectWithin`, but rejects with DT_SERVER_WRONG_NODE if another node responds at the address. */
+export async function connectToNode(
+  raft: RaftClient,
+  node: Member,
+  timeoutMs: number,
+): Promise<Channel> {
+  const channel = await connectWithin(raft, { host: node.host, port: node.port }, timeoutMs);
+  assertReaches(raft, channel, node);
+  return channel;
+}
+
+/** Throws DT_SERVER_WRONG_NODE if the channel is connected to another node. The client then checks for a stale DNS record. */
+export function assertReaches(raft: RaftClient, channel: Channel, node: Member): void {
+  const { nodeId } = node;
+  const found = channel instanceof RpcClient ? channel.connection?.peer.nodeId : undefined;
+  if (found !== undefined && found !== nodeId) {
+    if (raft instanceof RaftClient) {
+      raft.checkMember(node);
+    }
+    const address = formatAddress(node);
+    throw new ServerError({ code: "DT_SERVER_WRONG_NODE", nodeId, address, found });
+  }
 }
 
 /** Rejects as soon as the connection fails, or with DT_RPC_TIMEOUT. */

@@ -1,6 +1,7 @@
 import { digestNext, KvStateMachine, type PartDigest } from "@dt/kv";
 import type { Member, RaftGroup, RaftServer, Logger } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
+import { connectToNode } from "../admin/node-reports.ts";
 import { REPLICA_COMMANDS } from "../commands.ts";
 import { ReplicasDefinition } from "../gen/replicas.ts";
 import type { NodeClient } from "../node/node-client.ts";
@@ -131,10 +132,9 @@ export class ReplicaCheck {
   }
 
   /** Null for a node that does not respond. */
-  async #connect({ host, port }: Member): Promise<Replicas | null> {
+  async #connect(member: Member): Promise<Replicas | null> {
     try {
-      const signal = AbortSignal.timeout(RESPONSE_MS);
-      const channel = await this.#client.raft.connectTo({ host, port }, signal);
+      const channel = await connectToNode(this.#client.raft, member, RESPONSE_MS);
       const options = { groupId: 0, commands: REPLICA_COMMANDS, timeoutMs: RESPONSE_MS };
       return createClient(ReplicasDefinition, channel, options);
     } catch {

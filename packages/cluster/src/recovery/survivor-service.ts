@@ -11,7 +11,7 @@ import {
 import type { DataDirectory } from "@dt/raft-log-file";
 import { asyncHandler, ServiceError, Status, type PeerInfo, type RpcClient } from "@dt/rpc";
 import * as z from "zod";
-import { askNodes, connectWithin } from "../admin/node-reports.ts";
+import { askNodes, connectToNode, connectWithin } from "../admin/node-reports.ts";
 import { callerOf, type AuditTrail } from "../audit/audit-trail.ts";
 import { RECOVER_COMMAND } from "../commands.ts";
 import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
@@ -200,11 +200,14 @@ function rejection({ raft }: SurvivorParts, reason: string): ServiceError {
 /** Queries a node; null if it has no data yet. With `part`, the node carries that out, and the response lacks the groups. */
 export async function askSurvivor(
   raft: RaftClient,
-  node: Pick<Member, "host" | "port">,
+  node: Member | Pick<Member, "host" | "port">,
   timeoutMs: number,
   part?: Request,
 ): Promise<Survivor | null> {
-  const channel = (await connectWithin(raft, node, timeoutMs)) as RpcClient;
+  // The response to a query names its node. A change must reach the planned one.
+  const channel = (await (part !== undefined && "nodeId" in node
+    ? connectToNode(raft, node, timeoutMs)
+    : connectWithin(raft, node, timeoutMs))) as RpcClient;
   return channel.call(
     RECOVER_COMMAND,
     0,

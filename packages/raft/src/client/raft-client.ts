@@ -7,7 +7,7 @@ import {
 } from "@dt/codec/internal";
 import type { ClientTls, Channel, Decode, Encode, Responses, ServiceDefinition } from "@dt/rpc";
 import { checker, RaftError } from "../errors.ts";
-import type { SnapshotTaken, StatusReply } from "../gen/raft.ts";
+import type { MemberAddress, SnapshotTaken, StatusReply } from "../gen/raft.ts";
 import {
   decodeSnapshotTaken,
   decodeStatusReply,
@@ -375,6 +375,11 @@ export class RaftClient {
     const { client } = this.#links.hold(endpoint);
     await client.connect(signal === undefined ? {} : { signal });
     return client;
+  }
+
+  /** Reconnects in the background if a stale DNS record has led to another node than this member. @internal */
+  checkMember(member: MemberAddress): void {
+    this.#names.checkMembers([member]);
   }
 
   /** Returns the id of the node in the client's zone that serves the group's `anyMember` calls, or 0 if there is none. */

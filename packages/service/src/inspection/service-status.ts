@@ -1,6 +1,6 @@
 import type { ClusterStatus, GroupRow, NodeRow } from "@dt/cluster";
 import {
-  connectWithin,
+  connectToNode,
   COORDINATOR_KIND,
   errorCode,
   FLAT_KIND,
@@ -54,8 +54,7 @@ export async function serviceStatus(
     if (node === undefined) {
       throw new Error(`the cluster's status lacks node ${nodeId}`);
     }
-    const { host, port } = node;
-    const channel = await connectWithin(raft, { host, port }, timeoutMs);
+    const channel = await connectToNode(raft, node, timeoutMs);
     const options = { groupId, timeoutMs, commands: { ask: command } };
     const { ask: send } = createClient(rpcDefinition("dt.inspect", ["ask"]), channel, options);
     return (send as unknown as JsonCall)("");

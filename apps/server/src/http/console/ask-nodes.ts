@@ -1,4 +1,4 @@
-import { type NodeClient, MONITOR_COMMANDS } from "@dt/cluster/internal";
+import { connectToNode, type NodeClient, MONITOR_COMMANDS } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
 import { MonitorDefinition } from "../../gen/monitor.ts";
@@ -11,16 +11,13 @@ type Monitor = ServiceClient<typeof MonitorDefinition>;
 /** Queries each node. Yields null for a node that does not respond or runs an older version. */
 export function askEach<T>(
   client: Pick<NodeClient, "raft">,
-  nodes: readonly Pick<Member, "host" | "port">[],
+  nodes: readonly Member[],
   question: (monitor: Monitor) => Promise<T>,
 ): Promise<(T | null)[]> {
   return Promise.all(
-    nodes.map(async ({ host, port }) => {
+    nodes.map(async (node) => {
       try {
-        const channel = await client.raft.connectTo(
-          { host, port },
-          AbortSignal.timeout(QUERY_TIMEOUT_MS),
-        );
+        const channel = await connectToNode(client.raft, node, QUERY_TIMEOUT_MS);
         const options = { groupId: 0, commands: MONITOR_COMMANDS, timeoutMs: QUERY_TIMEOUT_MS };
         return await question(createClient(MonitorDefinition, channel, options));
       } catch {
