@@ -30,6 +30,18 @@ it("ends a check that needs too much memory", async () => {
   expect(await thread.check(values, {}, false)).toEqual(VALID);
 });
 
+it("compiles a definition once, however often it is referenced", async () => {
+  const objectOf = (each: object): object => ({
+    properties: Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`k${at}`, each])),
+  });
+  const $defs = { wide: objectOf({ type: "integer", maximum: 9 }) };
+  const schema = { ...objectOf({ $ref: "#/$defs/wide" }), $defs };
+  // A copy of the definition for each reference would exceed the thread's memory.
+  const thread = new SchemaThread(LIMITS);
+  const outcome = await thread.check(new Map([["k7/k1", Buffer.from("80")]]), schema, false);
+  expect(outcome.violations).toEqual(["k7/k1: must be <= 9"]);
+});
+
 it("rejects a check while the queue is full, and restarts after an idle period", async () => {
   const thread = new SchemaThread(LIMITS);
   const check = (schema: object) => thread.check(values, schema, false);

@@ -7,14 +7,6 @@ function objectOf(count: number, each: object): object {
   };
 }
 
-it("compiles a definition once, however often it is referenced", async () => {
-  const $defs = { wide: objectOf(500, { type: "integer", maximum: 9 }) };
-  const schema = { ...objectOf(500, { $ref: "#/$defs/wide" }), $defs };
-  expect(await violationsOf(new Map([["k7/k1", Buffer.from("80")]]), schema)).toEqual([
-    "k7/k1: must be <= 9",
-  ]);
-});
-
 it.each([
   [{ maximum: 9 }, "80", ["k0: must be <= 9"]],
   [{ type: ["integer", "string"], maximum: 9 }, "80", ["k0: must be <= 9"]],
