@@ -66,7 +66,7 @@ export {
 export {
   /** @deprecated Internal, with no replacement. */ describeExitCode,
   /** @deprecated Internal, with no replacement. */ errorCode,
-  /** @deprecated Internal, with no replacement. */ askNodes,
+  /** @deprecated Internal, with no replacement. */ askAddresses as askNodes,
   /** @deprecated Internal, with no replacement. */ describeDifference,
   /** @deprecated Internal, with no replacement. */ groupsIn,
   /** @deprecated Internal, with no replacement. */ keepRestored,

@@ -1,7 +1,7 @@
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
-import { ClusterAdmin } from "../src/index.ts";
+import { askNodes, ClusterAdmin } from "../src/index.ts";
 import { startNodes } from "./monitored-nodes.ts";
 
 test("the leaders of a drained node are spread over the other nodes", async () => {
@@ -29,7 +29,7 @@ test("the leaders of a drained node are spread over the other nodes", async () =
   expect(rest.map((node) => node.leads)).toEqual([0, 0, count]);
 });
 
-test("a drain is rejected if the node's address leads to another node", async () => {
+test("a node is not mistaken for the one that responds at its address", async () => {
   const nodes = await startNodes(3);
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   const [first, second] = endpoints;
@@ -50,4 +50,18 @@ test("a drain is rejected if the node's address leads to another node", async ()
     ["", false],
     ["", false],
   ]);
+
+  // With both addresses exchanged, every node still responds somewhere.
+  const exchanged = new Map([
+    [first?.port, second],
+    [second?.port, first],
+  ]);
+  raft.connectTo = (to, signal) => connectTo(exchanged.get(to.port) ?? to, signal);
+  await expect(admin.drain(1)).rejects.toMatchObject({ code: "DT_SERVER_WRONG_NODE" });
+  expect((await admin.status()).nodes.map(({ reason }) => reason)).toEqual(["", "", ""]);
+  await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
+  const placeholders = endpoints.map((endpoint) => ({ ...endpoint, nodeId: 0 }));
+  // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
+  const responses = await askNodes(raft, placeholders, TIMEOUT_MS);
+  expect(responses.map(({ report }) => report?.nodeId)).toEqual([2, 1, 3]);
 });

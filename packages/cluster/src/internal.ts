@@ -16,6 +16,7 @@ export {
   type Risk,
 } from "./admin/fault-tolerance.ts";
 export {
+  askAddresses,
   askNodes,
   assertReaches,
   connectToNode,

@@ -26,7 +26,10 @@ export async function nodeService(
   node: Member,
   timeoutMs: number,
 ): Promise<ServiceClient<typeof GroupsDefinition>> {
-  const channel = await connectToNode(raft, node, timeoutMs);
+  return serviceOn(await connectToNode(raft, node, timeoutMs), timeoutMs);
+}
+
+function serviceOn(channel: Channel, timeoutMs: number): ServiceClient<typeof GroupsDefinition> {
   const options = { groupId: CONFIG_GROUP_ID, commands: REPORT_COMMANDS, timeoutMs };
   return createClient(GroupsDefinition, channel, options);
 }
@@ -45,13 +48,18 @@ export async function connectToNode(
 /** Throws DT_SERVER_WRONG_NODE if the channel is connected to another node. The client then checks for a stale DNS record. */
 export function assertReaches(raft: RaftClient, channel: Channel, node: Member): void {
   const { nodeId } = node;
-  const found = channel instanceof RpcClient ? channel.connection?.peer.nodeId : undefined;
-  if (found !== undefined && found !== nodeId) {
-    if (raft instanceof RaftClient) {
-      raft.checkMember(node);
-    }
+  const found = channel instanceof RpcClient ? (channel.connection?.peer.nodeId ?? 0) : 0;
+  // A node that has yet to choose its id announces 0.
+  if (found !== 0 && found !== nodeId) {
+    checkMember(raft, node);
     const address = formatAddress(node);
     throw new ServerError({ code: "DT_SERVER_WRONG_NODE", nodeId, address, found });
+  }
+}
+
+function checkMember(raft: RaftClient, node: Member): void {
+  if (raft instanceof RaftClient) {
+    raft.checkMember(node);
   }
 }
 
@@ -75,8 +83,26 @@ export async function connectWithin(
   }
 }
 
-/** Requests the reports of all nodes in parallel, on the groups from `firstGroupId` on. Never rejects. */
-export function askNodes(
+/** Like `askAddresses`, but each report belongs to the node that sent it, at whichever of the addresses. */
+export async function askNodes(...args: Parameters<typeof askAddresses>): Promise<NodeResponse[]> {
+  const [raft, nodes] = args;
+  const responses = await askAddresses(...args);
+  return responses.map((response, at) => {
+    const { nodeId } = response;
+    if (response.report?.nodeId === nodeId) {
+      return response;
+    }
+    if (response.report !== null) {
+      checkMember(raft, nodes[at] as Member);
+    }
+    const report = responses.find((each) => each.report?.nodeId === nodeId)?.report ?? null;
+    const reason = report === null ? response.reason || "DT_SERVER_WRONG_NODE" : "";
+    return { nodeId, report, reason };
+  });
+}
+
+/** Requests a report from each address in parallel, on the groups from `firstGroupId` on. Never rejects. */
+export function askAddresses(
   raft: RaftClient,
   nodes: readonly Member[],
   timeoutMs: number,
@@ -84,10 +110,9 @@ export function askNodes(
   withHealth: boolean = false,
 ): Promise<NodeResponse[]> {
   return Promise.all(
-    nodes.map(async (node) => {
-      const { nodeId } = node;
+    nodes.map(async ({ nodeId, host, port }) => {
       try {
-        const service = await nodeService(raft, node, timeoutMs);
+        const service = serviceOn(await connectWithin(raft, { host, port }, timeoutMs), timeoutMs);
         return { nodeId, report: await service.report({ firstGroupId, withHealth }), reason: "" };
       } catch (error) {
         return { nodeId, report: null, reason: errorCode(error) };
