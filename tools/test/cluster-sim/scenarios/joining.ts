@@ -131,7 +131,8 @@ export const SCENARIOS: Scenarios = {
     );
     pods.forEach((pod) => cluster.start(pod));
     await settle(cluster);
-    assert.deepEqual(groupsOn(pods)[0].voters, [1, 2, 3, 4]);
+    // An initial member that finds the later pod through the seed joins with a new id.
+    assert.deepEqual(new Set(groupsOn(pods)[0].voters), new Set(pods.map(({ nodeId }) => nodeId)));
   },
 
   async "a pod that still waits for its replicas does not undo its demotion"(world) {
