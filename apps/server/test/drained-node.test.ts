@@ -51,6 +51,10 @@ test("a node is not mistaken for the one that responds at its address", async ()
     ["", false],
   ]);
 
+  const tree = { kind: "tree", members: [1, 2, 3] };
+  await admin.groups.add(tree);
+  await admin.groups.addAll([tree]);
+
   // With both addresses exchanged, every node still responds somewhere.
   const exchanged = new Map([
     [first?.port, second],
@@ -59,7 +63,6 @@ test("a node is not mistaken for the one that responds at its address", async ()
   raft.connectTo = (to, signal) => connectTo(exchanged.get(to.port) ?? to, signal);
   await expect(admin.drain(1)).rejects.toMatchObject({ code: "DT_SERVER_WRONG_NODE" });
   expect((await admin.status()).nodes.map(({ reason }) => reason)).toEqual(["", "", ""]);
-  await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
   const placeholders = endpoints.map((endpoint) => ({ ...endpoint, nodeId: 0 }));
   // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
   const responses = await askNodes(raft, placeholders, TIMEOUT_MS);

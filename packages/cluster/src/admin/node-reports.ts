@@ -85,8 +85,27 @@ export async function connectWithin(
 
 /** Like `askAddresses`, but each report belongs to the node that sent it, at whichever of the addresses. */
 export async function askNodes(...args: Parameters<typeof askAddresses>): Promise<NodeResponse[]> {
-  const [raft, nodes] = args;
+  return bySender(args[0], args[1], await askAddresses(...args));
+}
+
+/**
+ * Like `askNodes`, but a node keeps the report of another node that responds at its address. Such a node is probably up, and
+ * a new group would otherwise start with fewer replicas.
+ */
+export async function askCandidates(
+  ...args: Parameters<typeof askAddresses>
+): Promise<NodeResponse[]> {
   const responses = await askAddresses(...args);
+  return bySender(args[0], args[1], responses).map((own, at) =>
+    own.report === null ? (responses[at] as NodeResponse) : own,
+  );
+}
+
+function bySender(
+  raft: RaftClient,
+  nodes: readonly Member[],
+  responses: readonly NodeResponse[],
+): NodeResponse[] {
   return responses.map((response, at) => {
     const { nodeId } = response;
     if (response.report?.nodeId === nodeId) {

@@ -4,7 +4,7 @@ import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
 import { listEntries } from "@dt/kv/internal";
 import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessKey } from "@dt/raft";
 import { historyTerm } from "@dt/raft/internal";
-import { askNodes, type NodeResponse } from "../admin/node-reports.ts";
+import { askCandidates, askNodes, type NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
 import { CREATION_TERM_LEVEL, FORGET_LEVEL } from "../feature-levels.ts";
 import { areSameNodes } from "../groups/next-members.ts";
@@ -280,7 +280,8 @@ export class GroupAdmin {
         throw new ServerError({ code: "DT_SERVER_GROUP_EXISTS", groupId });
       }
       const entry = newEntry(groupId, group, previous);
-      const responses = await this.#askNodes();
+      // Only a node's own report shows that it has deleted an earlier group with this id.
+      const responses = await this.#askNodes(before === null ? askCandidates : askNodes);
       const isRunning = responses.some(({ report }) =>
         report?.groups.some((each) => each.groupId === groupId),
       );
@@ -330,7 +331,7 @@ export class GroupAdmin {
     const firstId = Math.max(idAfter(listed), lostId);
     const hasTerm = topic !== undefined && level >= CREATION_TERM_LEVEL;
     const creationTerm = hasTerm ? await creationTermOf(topic, listed, lostId > 0) : undefined;
-    const responses = await askNodes(
+    const responses = await askCandidates(
       this.#raft,
       members,
       Math.min(timeoutMs, RESPONSE_MS),
@@ -625,13 +626,13 @@ export class GroupAdmin {
     }
   }
 
-  async #askNodes(): Promise<NodeResponse[]> {
+  async #askNodes(ask: typeof askNodes = askNodes): Promise<NodeResponse[]> {
     const timeoutMs = this.#timeoutMs;
     const { configuration } = await new RaftAdmin(this.#raft, CONFIG_GROUP_ID).status({
       timeoutMs,
     });
     const nodes = configuration?.members ?? [];
-    return askNodes(this.#raft, nodes, Math.min(timeoutMs, RESPONSE_MS));
+    return ask(this.#raft, nodes, Math.min(timeoutMs, RESPONSE_MS));
   }
 
   /** Returns null if the entry has changed since `revision`. Revision 0 means that there was no entry. */
