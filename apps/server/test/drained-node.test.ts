@@ -30,7 +30,7 @@ test("the leaders of a drained node are spread over the other nodes", async () =
 });
 
 test("a node is not mistaken for the one that responds at its address", async () => {
-  const nodes = await startNodes(3);
+  const nodes = await startNodes(3, 3, { endpointsOf: (id) => ({ node: { id, zone: `z${id}` } }) });
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   const [first, second] = endpoints;
   const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
@@ -52,8 +52,25 @@ test("a node is not mistaken for the one that responds at its address", async ()
   ]);
 
   const tree = { kind: "tree", members: [1, 2, 3] };
-  await admin.groups.add(tree);
+  const { groupId } = await admin.groups.add(tree);
   await admin.groups.addAll([tree]);
+  await admin.groups.remove(groupId);
+  await admin.groups.add({ ...tree, groupId });
+  // Node 2's report does not show that node 1 has deleted its replica.
+  const single = await admin.groups.add({ kind: "tree", members: [1] });
+  await admin.groups.remove(single.groupId);
+  await expect(admin.groups.add({ ...tree, groupId: single.groupId })).rejects.toThrow(
+    "node 1 may still have the earlier group",
+  );
+
+  const labelled = async () => (await admin.groups.topology()).nodes.size;
+  await expect.poll(labelled, { timeout: TIMEOUT_MS }).toBe(3);
+  let zones: unknown[] = [];
+  await admin.groups.addPlanned((_listed, reachable) => {
+    zones = [1, 2, 3].map((id) => reachable.get(id)?.zone);
+    return [];
+  });
+  expect(zones).toEqual(["z1", "z2", "z3"]);
 
   // With both addresses exchanged, every node still responds somewhere.
   const exchanged = new Map([
@@ -64,7 +81,6 @@ test("a node is not mistaken for the one that responds at its address", async ()
   await expect(admin.drain(1)).rejects.toMatchObject({ code: "DT_SERVER_WRONG_NODE" });
   expect((await admin.status()).nodes.map(({ reason }) => reason)).toEqual(["", "", ""]);
   const placeholders = endpoints.map((endpoint) => ({ ...endpoint, nodeId: 0 }));
-  // oxlint-disable-next-line typescript/no-deprecated -- the released name must keep working
   const responses = await askNodes(raft, placeholders, TIMEOUT_MS);
   expect(responses.map(({ report }) => report?.nodeId)).toEqual([2, 1, 3]);
 });

@@ -101,6 +101,11 @@ export async function askCandidates(
   );
 }
 
+/** Whether `askCandidates` gave a node the report of another node. */
+export function isFromOtherNode({ nodeId, report }: NodeResponse): boolean {
+  return report !== null && report.nodeId !== nodeId;
+}
+
 function bySender(
   raft: RaftClient,
   nodes: readonly Member[],

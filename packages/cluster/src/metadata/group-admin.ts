@@ -4,7 +4,12 @@ import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
 import { listEntries } from "@dt/kv/internal";
 import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessKey } from "@dt/raft";
 import { historyTerm } from "@dt/raft/internal";
-import { askCandidates, askNodes, type NodeResponse } from "../admin/node-reports.ts";
+import {
+  askCandidates,
+  askNodes,
+  isFromOtherNode,
+  type NodeResponse,
+} from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
 import { CREATION_TERM_LEVEL, FORGET_LEVEL } from "../feature-levels.ts";
 import { areSameNodes } from "../groups/next-members.ts";
@@ -280,8 +285,7 @@ export class GroupAdmin {
         throw new ServerError({ code: "DT_SERVER_GROUP_EXISTS", groupId });
       }
       const entry = newEntry(groupId, group, previous);
-      // Only a node's own report shows that it has deleted an earlier group with this id.
-      const responses = await this.#askNodes(before === null ? askCandidates : askNodes);
+      const responses = await this.#askNodes(askCandidates);
       const isRunning = responses.some(({ report }) =>
         report?.groups.some((each) => each.groupId === groupId),
       );
@@ -337,8 +341,13 @@ export class GroupAdmin {
       Math.min(timeoutMs, RESPONSE_MS),
       firstId,
     );
+    const stored = responses.some(isFromOtherNode) ? (await this.topology()).nodes : null;
     const reachable = labelsByNode(
-      responses.flatMap(({ nodeId, report }) => (report === null ? [] : { ...report, nodeId })),
+      responses.flatMap((response) => {
+        const { nodeId, report } = response;
+        const labels = isFromOtherNode(response) ? stored?.get(nodeId) : report;
+        return report === null ? [] : { ...labels, nodeId };
+      }),
     );
     const abandoned = responses.flatMap(({ report }) => report?.abandoned?.nodeIds ?? []);
     const unreachable = members

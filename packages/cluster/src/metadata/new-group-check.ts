@@ -1,4 +1,4 @@
-import type { NodeResponse } from "../admin/node-reports.ts";
+import { isFromOtherNode, type NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import type { GroupEntry, ListedGroup } from "./group-entry.ts";
@@ -69,7 +69,10 @@ function lateNodes(
   before: ListedGroup | null,
   responses: readonly NodeResponse[],
 ): NodeResponse[] {
-  return responses.filter(({ report }) => mayHave(groupId, report, before?.revision ?? 0));
+  // Only a node's own report shows that it has deleted the group.
+  return responses
+    .map((response) => (isFromOtherNode(response) ? { ...response, report: null } : response))
+    .filter(({ report }) => mayHave(groupId, report, before?.revision ?? 0));
 }
 
 function mayHave(groupId: number, report: NodeResponse["report"], revision: number): boolean {
