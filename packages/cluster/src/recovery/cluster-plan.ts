@@ -1,6 +1,6 @@
 import type { Member, RaftClient } from "@dt/raft";
 import { NEW_HISTORY_LEVEL } from "@dt/raft/internal";
-import { RpcError } from "@dt/rpc";
+import { RpcError, Status } from "@dt/rpc";
 import { formatAddress, type HostPort } from "../address.ts";
 import { argumentError } from "../errors.ts";
 import { ABANDON_LEVEL } from "../feature-levels.ts";
@@ -61,6 +61,7 @@ export async function planClusterRecovery(
   const found = await retryUntil(() => findSurvivors(raft, timeoutMs), {
     timeoutMs,
     isDone: (nodes) => !isElecting(nodes) && !nodes.some(isOpening),
+    isRetryable: isInterrupted,
   });
   const configs = found.flatMap(({ replicas }) => replicas.filter(isConfig)).toSorted(newestFirst);
   const [config] = configs;
@@ -191,6 +192,16 @@ function knownGroups(owner: Survivor, survivors: readonly Survivor[]): KnownGrou
 
 function isOpening({ hosted }: Survivor): boolean {
   return hosted.some(({ phase }) => phase === "starting");
+}
+
+/** Whether a node closed its server during a query. A node without data does so when it has found the cluster. */
+function isInterrupted(error: unknown): boolean {
+  return (
+    error instanceof RpcError &&
+    (error.status === Status.stopping ||
+      error.code === "DT_RPC_STOPPING" ||
+      error.code === "DT_RPC_CONNECTION_LOST")
+  );
 }
 
 /** Asks the client's endpoints, and every member that any node names. */
