@@ -609,7 +609,7 @@ export class GroupReconciler {
         const target = { voters, observers: [], ...(isThere ? { witness } : {}) };
         // An idle witness appears unresponsive, so raft would reject leaving one replica with it.
         // The leader contacts it when needed.
-        const force = !isThere && next.length === 1 && isPair(group.configuration);
+        const force = !isThere && next.length === 1 && isReplicatedWithWitness(group.configuration);
         await group.changeMembers(target, { force, mayReturn: true, signal: abort.signal });
         const ids = voters.map(({ nodeId }) => nodeId);
         this.#parts.logger.info({ groupId, voters: ids }, "group membership changed");
@@ -697,9 +697,10 @@ function nextStepOf(
   return nextMembers(replicas, members, leaderId) ?? (isOther ? replicas : null);
 }
 
-/** Two replicas and a witness. */
-function isPair(configuration: Configuration): boolean {
-  return replicasOf(configuration).length === 2 && configuration.voters.length === 3;
+/** Several replicas and a witness. */
+function isReplicatedWithWitness(configuration: Configuration): boolean {
+  const { length } = replicasOf(configuration);
+  return length > 1 && configuration.voters.length === length + 1;
 }
 
 /** The voters that store the log. */

@@ -1,9 +1,9 @@
 import type { Configuration, Member } from "@dt/raft";
 
 /**
- * The next voters of a group on its way to `wanted`: one node is added, removed or replaced. Null when there is nothing
- * to do. Additions come before removals, so the group never has fewer voters than both lists. The leader leaves last,
- * because it may have the only copy.
+ * The next voters of a group on its way to `wanted`. Null when there is nothing to do. Nodes are added or replaced one at
+ * a time and before any removal, so the group never has fewer voters than both lists. The remaining followers leave
+ * together, because a step in between could need one that is down. The leader leaves last, because it may have the only copy.
  */
 export function nextMembers(
   voters: readonly number[],
@@ -12,12 +12,12 @@ export function nextMembers(
 ): readonly number[] | null {
   const coming = wanted.find((id) => !voters.includes(id));
   const leaving = voters.filter((id) => !wanted.includes(id));
-  const going = leaving.find((id) => id !== leaderId) ?? leaving[0];
-  if (coming === undefined && going === undefined) {
-    return null;
+  const followers = leaving.filter((id) => id !== leaderId);
+  const going = followers.length > 0 ? followers : leaving;
+  if (coming !== undefined) {
+    return [...voters.filter((id) => id !== going[0]), coming];
   }
-  const staying = voters.filter((id) => id !== going);
-  return coming === undefined ? staying : [...staying, coming];
+  return going.length === 0 ? null : voters.filter((id) => !going.includes(id));
 }
 
 /**

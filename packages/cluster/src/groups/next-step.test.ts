@@ -82,7 +82,7 @@ describe("a node", () => {
 });
 
 describe("members", () => {
-  it("change one at a time, and the group never shrinks below its initial and final sizes", () => {
+  it("are added one at a time, and the group never shrinks below its initial and final sizes", () => {
     const way: (readonly number[])[] = [];
     for (
       let at: readonly number[] | null = [1, 2, 3];
@@ -102,6 +102,12 @@ describe("members", () => {
     // Node 1 may have the only copy, so it stays until another node has caught up.
     expect(nextMembers([1, 2], [3, 4], 1)).toEqual([1, 3]);
     expect(nextMembers([1, 3], [3, 4], 1)).toEqual([3, 4]);
+  });
+
+  it("leave together, except the leader", () => {
+    expect(nextMembers([1, 2, 3], [3], 3)).toEqual([3]);
+    expect(nextMembers([1, 2, 3, 4, 5], [4, 5], 1)).toEqual([1, 4, 5]);
+    expect(nextMembers([1, 4, 5], [4, 5], 1)).toEqual([4, 5]);
   });
 
   it("never return to a retired witness", () => {

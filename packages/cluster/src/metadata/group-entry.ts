@@ -74,7 +74,7 @@ const ENTRY = z
  * It is stored as JSON at `groups/<id>`.
  *
  * - `kind`: the name of the kind.
- * - `members`: the wanted voters. The leader changes the actual voters to match, one node at a time.
+ * - `members`: the wanted voters. The leader changes the actual voters to match.
  * - `founders`: the initial members, which never change.
  * - `leaderZones`: the group's own preferred leader zones.
  * - `replicas`: the wanted replica count, which can exceed the number of `members`.
