@@ -466,3 +466,35 @@ test("an incomplete replica is rebuilt and leads if both other nodes are drained
   await draining;
   await expect.poll(() => group(2)?.isLeader).toBe(true);
 });
+
+test.each([4, 5])(
+  "five replicas shrink to three although one that stays is incomplete and node %i is down",
+  async (stopped) => {
+    const { admin, down, dropHead, group, groupId, problem, untilComplete, up } = await start(5);
+    await Promise.all([3, stopped].map(down));
+    await dropHead(3);
+    await up(3);
+    await until(() => problem(3) !== "");
+    await admin().groups.change(groupId, { members: [1, 2, 3], replicas: 3 });
+    await untilComplete(3);
+    await expect.poll(() => group(1)?.configuration.voters.toSorted()).toEqual([1, 2, 3]);
+  },
+);
+
+test("a pair that shrinks keeps a stopped replica which has the only complete copy", async () => {
+  const { admin, down, dropHead, group, groupId, ids, problem, untilComplete, up, warnings } =
+    await start(3, 2);
+  const [kept = 0, complete = 0] = ids();
+  await down(complete);
+  await until(() => group(kept)?.isLeader);
+  await down(kept);
+  await dropHead(kept);
+  await up(kept);
+  await until(() => problem(kept) !== "" && group(kept)?.isLeader);
+  await admin(kept).groups.change(groupId, { members: [kept], replicas: 1 });
+  await expect.poll(() => warnings).toContain(`${kept}: group membership change failed`);
+  expect(group(kept)?.configuration.voters).toContain(complete);
+  await up(complete);
+  await untilComplete(kept);
+  await expect.poll(() => group(kept)?.configuration.voters).toEqual([kept]);
+});

@@ -1,4 +1,4 @@
-import { asError, backoffMs } from "@dt/codec/internal";
+import { asError, backoffMs, errorCodeOf } from "@dt/codec/internal";
 import type { Configuration, GroupStatus, Member, RaftGroup, Logger } from "@dt/raft";
 import { ServerError } from "../errors.ts";
 import { isDeletedPartition, type GroupEntry } from "../metadata/group-entry.ts";
@@ -52,6 +52,8 @@ class ReconciledGroup {
   problem: Error | null = null;
   /** Why the voters do not match the cluster metadata yet. */
   changeProblem: Error | null = null;
+  /** The number of membership changes that have failed in a row. */
+  changeFailures = 0;
   failure: Failure | null = null;
   /** This node has started a membership change, which may take effect even after an abort. Passes never skip such a replica. */
   hasChangedMembers = false;
@@ -583,13 +585,17 @@ export class GroupReconciler {
     const { members, retiredWitness } = entry;
     const wanted = entry.witness ?? (retiredWitness === undefined ? undefined : NO_WITNESS);
     const witness = nextWitness(group?.configuration ?? {}, wanted);
-    const next = group === null ? null : this.#nextReplicas(group.configuration, members, witness);
+    const next =
+      group === null
+        ? null
+        : this.#nextReplicas(group.configuration, members, witness, replica.changeFailures);
     if (replica.change !== null && !areSameNodes(replica.change.wanted, members)) {
       // A node that is no longer wanted might never catch up.
       replica.change.abort.abort();
     }
     if (group === null || next === null || replica.change !== null) {
       replica.changeProblem = next === null ? null : replica.changeProblem;
+      replica.changeFailures = next === null ? 0 : replica.changeFailures;
       return;
     }
     const change = async (): Promise<void> => {
@@ -608,9 +614,19 @@ export class GroupReconciler {
         const isThere = areSameNodes(replicasOf(group.configuration), members);
         const target = { voters, observers: [], ...(isThere ? { witness } : {}) };
         // An idle witness appears unresponsive, so raft would reject leaving one replica with it.
-        // The leader contacts it when needed.
-        const force = !isThere && next.length === 1 && isReplicatedWithWitness(group.configuration);
-        await group.changeMembers(target, { force, mayReturn: true, signal: abort.signal });
+        // The leader contacts it when needed. `force` would also drop a stopped replica that has the only
+        // complete copy, so the change must first pass that check without it.
+        const mayForce =
+          !isThere && next.length === 1 && isReplicatedWithWitness(group.configuration);
+        const options = { mayReturn: true, signal: abort.signal };
+        await group
+          .changeMembers(target, options)
+          .catch((error: unknown) =>
+            mayForce && errorCodeOf(error) === "DT_RAFT_VOTERS_SILENT"
+              ? group.changeMembers(target, { ...options, force: true })
+              : Promise.reject(error),
+          );
+        replica.changeFailures = 0;
         const ids = voters.map(({ nodeId }) => nodeId);
         this.#parts.logger.info({ groupId, voters: ids }, "group membership changed");
         this.#scheduleOne(replica);
@@ -627,6 +643,7 @@ export class GroupReconciler {
           );
         }
         replica.changeProblem = error;
+        replica.changeFailures++;
         this.#later();
       } finally {
         replica.change = null;
@@ -643,13 +660,14 @@ export class GroupReconciler {
     configuration: Configuration,
     wanted: readonly number[],
     witness: number | undefined,
+    failures: number,
   ): readonly number[] | null {
     const replicas = replicasOf(configuration);
     // Addresses change first, because a new replica may have the former address of another.
     if (this.#addressesOf(configuration).some((each) => hasMoved(each, configuration.members))) {
       return replicas;
     }
-    const next = nextStepOf(configuration, wanted, witness, this.#parts.nodeId);
+    const next = nextStepOf(configuration, wanted, witness, this.#parts.nodeId, failures);
     return next ?? (configuration.observers.length > 0 ? replicas : null);
   }
 
@@ -687,6 +705,7 @@ function nextStepOf(
   members: readonly number[],
   witness: number | undefined,
   leaderId: number,
+  failures: number,
 ): readonly number[] | null {
   const replicas = replicasOf(configuration);
   const { witnesses = [] } = configuration;
@@ -694,7 +713,7 @@ function nextStepOf(
     witness === NO_WITNESS
       ? witnesses.length > 0
       : witness !== undefined && !witnesses.includes(witness);
-  return nextMembers(replicas, members, leaderId) ?? (isOther ? replicas : null);
+  return nextMembers(replicas, members, leaderId, failures) ?? (isOther ? replicas : null);
 }
 
 /** Several replicas and a witness. */

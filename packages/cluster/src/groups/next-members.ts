@@ -4,16 +4,19 @@ import type { Configuration, Member } from "@dt/raft";
  * The next voters of a group on its way to `wanted`. Null when there is nothing to do. Nodes are added or replaced one at
  * a time and before any removal, so the group never has fewer voters than both lists. The remaining followers leave
  * together, because a step in between could need one that is down. The leader leaves last, because it may have the only copy.
+ * After `failures` rejected changes, each follower is tried alone in turn, because an incomplete replica may need another.
  */
 export function nextMembers(
   voters: readonly number[],
   wanted: readonly number[],
   leaderId: number,
+  failures: number = 0,
 ): readonly number[] | null {
   const coming = wanted.find((id) => !voters.includes(id));
   const leaving = voters.filter((id) => !wanted.includes(id));
   const followers = leaving.filter((id) => id !== leaderId);
-  const going = followers.length > 0 ? followers : leaving;
+  const choices = followers.length > 0 ? [followers, ...followers.map((id) => [id])] : [leaving];
+  const going = choices[failures % choices.length] ?? [];
   if (coming !== undefined) {
     return [...voters.filter((id) => id !== going[0]), coming];
   }
