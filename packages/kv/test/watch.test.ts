@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { RaftClient } from "@dt/raft";
 import { QUICK } from "@dt/test-kit";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -367,6 +368,8 @@ it("can go back as far as the replicated history limits allow, each set independ
   await client.keepHistory({ revisions: 3 });
   await client.keepHistory({ ageMs: 0 });
   for (let i = 0; i < 10; i++) {
+    // The history keeps all revisions of the newest millisecond.
+    await sleep(2);
     await client.put("a", String(i));
   }
   const last = client.seenRevision;
