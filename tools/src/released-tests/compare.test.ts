@@ -26,6 +26,14 @@ it("separates listed failures from others, and names listed tests that pass", ()
   });
 });
 
+it.for(["passed", "failed"])("accepts a test that depends on timing and has %s", (status) => {
+  const results = [failed("a.test.ts", { puts: status, gets: "failed" })];
+  expect(compare(results, [{ ...listed("puts"), kind: "timing" }])).toMatchObject({
+    unexpected: ["a.test.ts: gets"],
+    outdated: [],
+  });
+});
+
 it("does not confuse a file that cannot be loaded with its tests", () => {
   const unloaded = [failed("a.test.ts", {})];
   expect(compare(unloaded, [listed()]).unexpected).toEqual([]);

@@ -5,8 +5,11 @@ export interface ExpectedFailure {
   readonly file: string;
   /** A part of the full name of each failing test. Empty for a file that cannot be loaded or set up. */
   readonly tests: readonly string[];
-  /** Whether the test expects a wrong result that has been corrected, or depends on internals. No other failure is acceptable. */
-  readonly kind: "corrected" | "internals";
+  /**
+   * Whether the test expects a wrong result that has been corrected, depends on internals, or depends on the machine's speed.
+   * No other failure is acceptable. A `timing` test may also pass, and its current version must check the same behavior.
+   */
+  readonly kind: "corrected" | "internals" | "timing";
   readonly reason: string;
 }
 
@@ -54,7 +57,9 @@ export function compare(
         expected.push(`${label(name)} (${entry.kind}: ${entry.reason})`);
       }
     }
-    const unused = known.filter(({ part }) => !failures.some((name) => matches(name, part)));
+    const unused = known.filter(
+      ({ kind, part }) => kind !== "timing" && !failures.some((name) => matches(name, part)),
+    );
     outdated.push(...unused.map(({ part }) => label(part)));
   }
   return { passed, expected, unexpected, outdated };

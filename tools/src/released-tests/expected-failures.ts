@@ -454,4 +454,18 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "internals",
     reason: "it allows no further field in a row of the report",
   },
+  {
+    releases: ["715ebb5a"],
+    file: "packages/kv/test/watch.test.ts",
+    tests: ["can go back as far as the replicated history limits allow"],
+    kind: "timing",
+    reason: "it assumes that four writes take longer than a millisecond",
+  },
+  {
+    releases: ["715ebb5a"],
+    file: "apps/server/test/e2e/queue-bounds.test.ts",
+    tests: ["memory and disk usage stay bounded under continuous writes"],
+    kind: "timing",
+    reason: "it assumes a constant write rate",
+  },
 ];
