@@ -615,7 +615,7 @@ export class GroupReconciler {
         const target = { voters, observers: [], ...(isThere ? { witness } : {}) };
         // An idle witness appears unresponsive, so raft would reject leaving one replica with it.
         // The leader contacts it when needed. `force` would also drop a stopped replica that has the only
-        // complete copy, so the change must first pass that check without it.
+        // complete copy, so the first attempt is not forced.
         const mayForce =
           !isThere && next.length === 1 && isReplicatedWithWitness(group.configuration);
         const options = { mayReturn: true, signal: abort.signal };

@@ -4,7 +4,8 @@ import type { Configuration, Member } from "@dt/raft";
  * The next voters of a group on its way to `wanted`. Null when there is nothing to do. Nodes are added or replaced one at
  * a time and before any removal, so the group never has fewer voters than both lists. The remaining followers leave
  * together, because a step in between could need one that is down. The leader leaves last, because it may have the only copy.
- * After `failures` rejected changes, each follower is tried alone in turn, because an incomplete replica may need another.
+ * Raft rejects the removal of a follower that an incomplete replica still needs. `failures` counts the failed changes, and
+ * each retry removes a different single follower.
  */
 export function nextMembers(
   voters: readonly number[],
