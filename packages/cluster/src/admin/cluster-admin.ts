@@ -525,18 +525,19 @@ export class ClusterAdmin {
   async #resize(first: ClusterStatus, plan: readonly Resize[]): Promise<void> {
     const waiting = new Set(plan);
     const running = new Set<Resize>();
+    // These groups have their members, but tolerate no failure until their witness votes.
+    const awaitingWitness = new Set<Resize>();
     let endMs = performance.now() + this.#timeoutMs;
     for (
       let clusterStatus = first;
-      waiting.size + running.size > 0;
+      waiting.size + running.size + awaitingWitness.size > 0;
       clusterStatus = await this.status()
     ) {
       const rows = rowsById(clusterStatus);
       const isLed = ({ groupId }: Resize): boolean => (rows.get(groupId)?.leaderId ?? 0) !== 0;
       const isRemoved = ({ groupId }: Resize): boolean => rows.get(groupId)?.state !== "wanted";
-      for (const resize of [...waiting, ...running].filter(isRemoved)) {
-        waiting.delete(resize);
-        running.delete(resize);
+      for (const stage of [waiting, running, awaitingWitness]) {
+        [...stage].filter(isRemoved).forEach((resize) => stage.delete(resize));
       }
       const arrived = [...running].filter(
         (each) => isLed(each) && hasVoters(rows.get(each.groupId), each.members),
@@ -545,6 +546,15 @@ export class ClusterAdmin {
         arrived.map(({ groupId, hasWitness }) => this.groups.setWitness(groupId, hasWitness)),
       );
       arrived.forEach((resize) => running.delete(resize));
+      arrived.filter(({ hasWitness }) => hasWitness).forEach((each) => awaitingWitness.add(each));
+      const awaited = awaitingWitness.size;
+      await Promise.all(
+        [...awaitingWitness].filter(isLed).map(async (resize) => {
+          if (await this.groups.hasVotingWitness(resize.groupId)) {
+            awaitingWitness.delete(resize);
+          }
+        }),
+      );
       const next = [...waiting].filter(isLed).slice(0, MOVES - running.size);
       const moves = next.filter(({ groupId, members }) => !hasVoters(rows.get(groupId), members));
       if (moves.length > 0) {
@@ -559,8 +569,8 @@ export class ClusterAdmin {
         waiting.delete(resize);
         running.add(resize);
       }
-      const left = [...running, ...waiting].map(({ groupId }) => groupId);
-      if (arrived.length + next.length > 0) {
+      const left = [...awaitingWitness, ...running, ...waiting].map(({ groupId }) => groupId);
+      if (arrived.length + next.length > 0 || awaitingWitness.size < awaited) {
         endMs = performance.now() + this.#timeoutMs;
       } else if (left.length > 0 && performance.now() >= endMs) {
         throw pending(clusterStatus, left);

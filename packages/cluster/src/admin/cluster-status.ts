@@ -239,7 +239,7 @@ function rowOf(
     health.advice ||
     (isShort ? describeUnderReplication(replicas, wanted) : "") ||
     (wantsWitness
-      ? "the group has two replicas and no witness yet, so it needs both. dt cluster balance adds the witness"
+      ? "the group has two replicas and no witness yet, so it needs both. Once both are up, dt cluster balance adds the witness"
       : "");
   return {
     groupId,

@@ -52,3 +52,13 @@ test("a three-replica group names the nodes that it needs, and gives no advice d
   const electing = healthOf({ ...three, running: [left, { nodeId: 3, ...WELL }] });
   expect(electing).toMatchObject({ spare: -1, advice: "" });
 });
+
+test("a group that stays without a leader gets advice even if its voters seem to be a quorum", () => {
+  const left = { nodeId: 1, ...WELL, leaderlessMs: 40_000 };
+  const outage = "unavailable for 40 s: the running nodes cannot elect a leader";
+  expect(healthOf(pair(0, [left])).advice).toBe(`${outage}. Start node 2`);
+  expect(healthOf(pair(0, [left, { ...left, nodeId: 2 }])).advice).toBe(
+    `${outage}. See their logs`,
+  );
+  expect(healthOf(pair(0, [left, { nodeId: 2, ...WELL }])).advice).toBe("");
+});

@@ -1,5 +1,8 @@
 import type { ReportedGroup } from "../gen/groups.ts";
 
+/** A group whose running nodes have had no leader for this long needs attention. */
+const ELECTION_MS = 10_000;
+
 /** The health of a group at one moment. */
 export interface GroupHealth {
   readonly term: number;
@@ -151,9 +154,15 @@ function adviceOnOutage(facts: GroupFacts, up: number): string {
     const cause = `${nodes(running.map(({ nodeId }) => nodeId))} may lack acknowledged entries`;
     return `${outage}: ${cause}. ${help}${takeOverHint}`;
   }
-  return spareOf(facts, up) < 0
-    ? `${outage}: too few nodes of the group are running. Start ${nodes(missing)}`
-    : "";
+  if (spareOf(facts, up) < 0) {
+    return `${outage}: too few nodes of the group are running. Start ${nodes(missing)}`;
+  }
+  // The quorum can differ from the reported voters during a membership change, for example one that adds the witness.
+  const isElecting = running.some(
+    ({ nodeId, leaderlessMs }) => voters.includes(nodeId) && leaderlessMs < ELECTION_MS,
+  );
+  const next = missing.length === 0 ? "See their logs" : `Start ${nodes(missing)}`;
+  return isElecting ? "" : `${outage}: the running nodes cannot elect a leader. ${next}`;
 }
 
 /** Formats ids as `node 1, 2`. */

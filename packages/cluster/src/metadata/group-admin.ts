@@ -4,6 +4,7 @@ import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
 import { listEntries } from "@dt/kv/internal";
 import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessKey } from "@dt/raft";
 import { historyTerm } from "@dt/raft/internal";
+import { RpcError, Status } from "@dt/rpc";
 import {
   askCandidates,
   askNodes,
@@ -127,6 +128,7 @@ const decodedEntries = new WeakMap<RaftClient, DecodedEntries>();
 
 export const ADMIN_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
+const NO_MEMBERS: Record<"voters" | "witnesses", readonly number[]> = { voters: [], witnesses: [] };
 /** The timeout for the report of one node. */
 const RESPONSE_MS = 2000;
 /** The time to wait for a group's leader before its nodes are queried individually. */
@@ -424,15 +426,30 @@ export class GroupAdmin {
     if (!awaitsWitnessChange(entry)) {
       return null;
     }
-    const status = await new RaftAdmin(this.#raft, groupId)
-      .status({ timeoutMs: RESPONSE_MS })
-      .catch(() => null);
-    const { voters = [], nextVoters = [], witnesses = [] } = status?.configuration ?? {};
+    const { voters, witnesses } = await this.#finalMembers(groupId).catch(() => NO_MEMBERS);
     const replicas = voters.filter((id) => !witnesses.includes(id));
-    const isDecided = status !== null && status.configurationIndex <= status.commitIndex;
-    return isDecided && nextVoters.length === 0 && areSameNodes(replicas, entry.members)
+    return areSameNodes(replicas, entry.members)
       ? this.#withWitness(groupId, entry, entry.wantsWitness === true)
       : null;
+  }
+
+  /**
+   * Whether a group has committed the membership that adds its witness. Also true if `authorize` does not permit the query.
+   * @internal
+   */
+  hasVotingWitness(groupId: number): Promise<boolean> {
+    return this.#finalMembers(groupId).then(
+      ({ witnesses }) => witnesses.length > 0,
+      (error: unknown) => error instanceof RpcError && error.status === Status.denied,
+    );
+  }
+
+  /** The committed membership of a group. It is empty while a change is in progress. */
+  async #finalMembers(groupId: number): Promise<typeof NO_MEMBERS> {
+    const status = await new RaftAdmin(this.#raft, groupId).status({ timeoutMs: RESPONSE_MS });
+    const { voters = [], nextVoters = [], witnesses = [] } = status.configuration ?? {};
+    const isFinal = status.configurationIndex <= status.commitIndex && nextVoters.length === 0;
+    return isFinal ? { voters, witnesses } : NO_MEMBERS;
   }
 
   /** Creates the record of a new witness. Returns null if the entry needs no change. */

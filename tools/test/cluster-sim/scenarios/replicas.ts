@@ -95,4 +95,39 @@ export const SCENARIOS: Scenarios = {
     await settle(cluster);
     assert.equal(group()?.hasWitness, true);
   },
+
+  async "a resize to two replicas fails if one of them stops before the witness votes"(world) {
+    const cluster = await startCluster(world);
+    await cluster.complete("cluster add-group --id 7");
+    const group = () => groupsOn(cluster.machines)[1];
+    const resizing = cluster.dt("cluster set-replicas 2 --group 7 --yes");
+    while (group()?.entry?.witness === undefined) {
+      await world.sleep(0.05);
+    }
+    const { leader, voters = [] } = group() ?? {};
+    const followerId = voters.find((id) => id !== leader?.nodeId);
+    const follower = cluster.machines.filter(({ nodeId }) => nodeId === followerId);
+    const heal = inject(cluster, "kill", follower);
+    assert.match((await resizing).stderr, /DT_SERVER_GROUP_PENDING/u);
+    await world.sleep(5000);
+    const { code, stdout } = await cluster.dt("cluster groups");
+    assert.match(stdout, new RegExp(`group 7: unavailable for .* Start node ${followerId}`, "u"));
+    assert.equal(code, 1);
+
+    heal();
+    await settle(cluster);
+    assert.equal((await cluster.dt("cluster groups")).code, 0);
+    assert.equal(group()?.hasWitness, true);
+  },
+
+  async "a group tolerates a failure as soon as its resize to two replicas has succeeded"(world) {
+    const cluster = await startCluster(world);
+    await cluster.complete("cluster add-group --id 7");
+    cluster.machines.forEach(({ disk }) => (disk.stallMs = 100));
+    await cluster.complete("cluster set-replicas 2 --group 7 --yes");
+    const { leader, hasWitness } = groupsOn(cluster.machines)[1] ?? assert.fail();
+    assert.ok(hasWitness && leader !== undefined);
+    assert.deepEqual(leader.configuration.nextVoters, []);
+    assert.ok(leader.commitIndex >= leader.configuration.index);
+  },
 };
