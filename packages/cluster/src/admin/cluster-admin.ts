@@ -539,6 +539,10 @@ export class ClusterAdmin {
       for (const stage of [waiting, running, awaitingWitness]) {
         [...stage].filter(isRemoved).forEach((resize) => stage.delete(resize));
       }
+      // Another resize may have removed the witness.
+      [...awaitingWitness]
+        .filter(({ groupId }) => rows.get(groupId)?.hasWitness !== true)
+        .forEach((resize) => awaitingWitness.delete(resize));
       const arrived = [...running].filter(
         (each) => isLed(each) && hasVoters(rows.get(each.groupId), each.members),
       );

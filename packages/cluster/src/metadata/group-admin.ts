@@ -128,6 +128,13 @@ const decodedEntries = new WeakMap<RaftClient, DecodedEntries>();
 
 export const ADMIN_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
+/** The statuses of a call that a retry would not change. */
+const REJECTIONS: ReadonlySet<Status | null> = new Set([
+  Status.invalid,
+  Status.unauthenticated,
+  Status.denied,
+  Status.notSupported,
+]);
 const NO_MEMBERS: Record<"voters" | "witnesses", readonly number[]> = { voters: [], witnesses: [] };
 /** The timeout for the report of one node. */
 const RESPONSE_MS = 2000;
@@ -440,7 +447,7 @@ export class GroupAdmin {
   hasVotingWitness(groupId: number): Promise<boolean> {
     return this.#finalMembers(groupId).then(
       ({ witnesses }) => witnesses.length > 0,
-      (error: unknown) => error instanceof RpcError && error.status === Status.denied,
+      (error: unknown) => error instanceof RpcError && REJECTIONS.has(error.status),
     );
   }
 
