@@ -83,16 +83,16 @@ export async function isBootstrapping(
   });
   // A node without data is no survivor. Without a response, dt cluster recover would take it for a member that cannot recover.
   server.commands.on(RECOVER_COMMAND, (request) => request.replyBytes(Buffer.from("null")));
-  const clientOf = ({ host, port }: HostPort): RpcClient =>
+  const clientOf = ({ host, port }: HostPort, sharesLookup: boolean): RpcClient =>
     new RpcClient({
       ...security.clientOptions,
       address: { host, port },
       identity: { clusterId },
-      lookup: sharedLookup,
+      ...(sharesLookup && { lookup: sharedLookup }),
       firstResponseTimeoutMs: CALL_MS,
       reconnectMaxMs: PAUSE_MS,
     });
-  const clients = others.map(clientOf);
+  const clients = others.map((member) => clientOf(member, true));
   const isOlder = async (member: Member, at: number): Promise<boolean> => {
     if (!(await meet(clients[at] as RpcClient, member, nodeId, config, discovery))) {
       return false;
@@ -165,14 +165,15 @@ export async function isBootstrapping(
  */
 async function askSeed(
   { seed, members, clusterId }: ServerConfig,
-  clientOf: (address: HostPort) => RpcClient,
+  clientOf: (address: HostPort, sharesLookup: boolean) => RpcClient,
   connections: number,
 ): Promise<{ readonly hasLaterNode: boolean; readonly errors: readonly unknown[] }> {
   if (seed === undefined) {
     return { hasLaterNode: false, errors: [] };
   }
   const ask = async (): Promise<boolean> => {
-    await using client = clientOf(seed);
+    // If DNS balances the seed, connections that share a lookup all reach the same node.
+    await using client = clientOf(seed, connections === 1);
     await client.connect({ timeoutMs: SEED_MS });
     const peer = client.connection?.peer;
     return (

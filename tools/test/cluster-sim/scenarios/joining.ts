@@ -32,6 +32,9 @@ async function loseInitialMembers(world: World, emptied: number, hasSeed: boolea
   if (!hasSeed) {
     world.network.balancers.clear();
   }
+  // The restore has listed all five pods as initial members, so the survivors would be found without the seed.
+  cluster.initialMembers = lost;
+  lost.forEach((pod) => cluster.start(pod));
   cluster.machines.push(...lost);
   disaster.repower();
   await settle(cluster);
