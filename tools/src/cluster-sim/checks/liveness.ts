@@ -32,9 +32,12 @@ export async function checkDuringFault(
 ): Promise<void> {
   const { cluster } = app;
   const { world } = cluster;
-  const healthy = cluster.machines.filter((each) => !victims.includes(each));
-  const hasConfig = hasQuorum(groups[0], groups[0], healthy);
-  const due = groups.filter((group) => hasQuorum(group, groups[0], healthy));
+  const healthyIn = ({ groupId }: Group): Machine[] =>
+    cluster.machines.filter(
+      (each) => !victims.includes(each) && !cluster.hasDamagedHeader(each, groupId),
+    );
+  const hasConfig = hasQuorum(groups[0], groups[0], healthyIn(groups[0]));
+  const due = groups.filter((group) => hasQuorum(group, groups[0], healthyIn(group)));
   const isDue = (subject: string): boolean =>
     // Permissions expire without the config group.
     (hasConfig || !(cluster.layout.isSecured || subject === CONFIG)) &&

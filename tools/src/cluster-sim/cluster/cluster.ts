@@ -41,6 +41,8 @@ export class Cluster {
   maxLevel: number | undefined;
   /** The faults in effect. */
   readonly faults: Set<{ readonly name: string; readonly victims: readonly Machine[] }> = new Set();
+  /** Whether a replica has a file whose header is still damaged. Its next start then fails. */
+  hasDamagedHeader: (machine: Machine, groupId: number) => boolean = () => false;
   /** Called for each message of a command and each log line of a server, so that faults can be aimed. */
   onStep: ((host: Host) => void) | null = null;
   /** The process of the last command. */

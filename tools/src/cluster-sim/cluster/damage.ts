@@ -33,6 +33,12 @@ export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: bo
   } else {
     file.replace(content.fill(0, position, position + MARK.length));
   }
+  cluster.hasDamagedHeader = (each, id) =>
+    position === 0 &&
+    each === machine &&
+    id === groupId &&
+    machine.disk.find(path) === file &&
+    (isUnreadable ? machine.disk.badSectors.has(file.number) : file.content()[0] === 0);
   const restarts = random.chance(0.5);
   const restart = (): void => inject(cluster, "stop", restarts ? [machine] : [])();
   const follower = replicasOn(cluster.machines).find(

@@ -36,10 +36,12 @@ export async function install(cluster: Cluster, random: SimRandom): Promise<void
 export async function addNode(cluster: Cluster, isObserver: boolean): Promise<void> {
   const machine = cluster.addMachine();
   cluster.start(machine);
-  if (!cluster.layout.hasPods) {
-    await cluster.complete(`cluster add ${machine.member} ${isObserver ? "--observer" : ""}`);
-  }
+  const line = `cluster add ${machine.member} ${isObserver ? "--observer" : ""}`;
+  const result = cluster.layout.hasPods ? null : await cluster.complete(line);
   await settle(cluster);
+  if (result?.stderr.includes("Run dt cluster balance to finish") === true) {
+    await balance(cluster);
+  }
 }
 
 export async function removeNode(cluster: Cluster, machine: Machine): Promise<void> {
