@@ -83,16 +83,16 @@ export async function isBootstrapping(
   });
   // A node without data is no survivor. Without a response, dt cluster recover would take it for a member that cannot recover.
   server.commands.on(RECOVER_COMMAND, (request) => request.replyBytes(Buffer.from("null")));
-  const clientOf = ({ host, port }: HostPort, sharesLookup: boolean): RpcClient =>
+  const clientOf = ({ host, port }: HostPort): RpcClient =>
     new RpcClient({
       ...security.clientOptions,
       address: { host, port },
       identity: { clusterId },
-      ...(sharesLookup && { lookup: sharedLookup }),
+      lookup: sharedLookup,
       firstResponseTimeoutMs: CALL_MS,
       reconnectMaxMs: PAUSE_MS,
     });
-  const clients = others.map((member) => clientOf(member, true));
+  const clients = others.map(clientOf);
   const isOlder = async (member: Member, at: number): Promise<boolean> => {
     if (!(await meet(clients[at] as RpcClient, member, nodeId, config, discovery))) {
       return false;
@@ -165,15 +165,14 @@ export async function isBootstrapping(
  */
 async function askSeed(
   { seed, members, clusterId }: ServerConfig,
-  clientOf: (address: HostPort, sharesLookup: boolean) => RpcClient,
+  clientOf: (address: HostPort) => RpcClient,
   connections: number,
 ): Promise<{ readonly hasLaterNode: boolean; readonly errors: readonly unknown[] }> {
   if (seed === undefined) {
     return { hasLaterNode: false, errors: [] };
   }
   const ask = async (): Promise<boolean> => {
-    // If DNS balances the seed, connections that share a lookup all reach the same node.
-    await using client = clientOf(seed, connections === 1);
+    await using client = clientOf(seed);
     await client.connect({ timeoutMs: SEED_MS });
     const peer = client.connection?.peer;
     return (
@@ -182,13 +181,18 @@ async function askSeed(
       members.every(({ nodeId }) => nodeId !== peer.nodeId)
     );
   };
+  const endMs = performance.now() + SEED_MS;
   const results = await Promise.allSettled(Array.from({ length: connections }, ask));
+  // Concurrent connections share one lookup, so they all reach the same node if DNS balances the seed.
+  for (let lookups = 1; lookups < connections && performance.now() < endMs; lookups++) {
+    results.push(...(await Promise.allSettled([ask()])));
+  }
   const errors = results.flatMap((result): unknown[] =>
     result.status === "rejected" ? [result.reason] : [],
   );
   return {
     hasLaterNode: results.some((result) => result.status === "fulfilled" && result.value),
-    errors: errors.length === connections ? errors : [],
+    errors: errors.length === results.length ? errors : [],
   };
 }
 
