@@ -468,4 +468,11 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "timing",
     reason: "it assumes a constant write rate",
   },
+  {
+    releases: ["715ebb5a"],
+    file: "apps/server/test/e2e/compaction-disk.test.ts",
+    tests: ["keeps accepting a compacted topic whose live keys take a third of the disk"],
+    kind: "timing",
+    reason: "it resends a batch after an unknown outcome, and allows no duplicate",
+  },
 ];

@@ -29,16 +29,23 @@ it("keeps accepting a compacted topic whose live keys take a third of the disk",
   await using mq = await connect(`127.0.0.1:${node.port}`, { timeoutMs: 60_000 });
   await mq.createTopic("table", { cleanup: "compact" });
   await using producer = mq.producer();
+  // A batch that meets a full disk has an unknown outcome, so its retry can store it again.
+  let unknown = 0;
   const send = (batch: number): Promise<string> => {
     const keys = Array.from({ length: 50 }, (_, at) => `${batch % BATCHES}-${at}`);
     const messages = keys.map((key) => ({ key, value: VALUE }));
     return producer.sendBatch("table", messages).then(
       () => "stored",
-      (error: { code: string }) => error.code,
+      (error: { code: string; mayHaveExecuted: boolean }) => {
+        unknown += Number(error.mayHaveExecuted);
+        return error.code;
+      },
     );
   };
   for (let batch = 0; batch < 3 * BATCHES; batch++) {
     await until(async () => (await send(batch)) === "stored");
   }
-  expect(await mq.describe("table")).toMatchObject([{ nextOffset: 3 * BATCHES * 50 }]);
+  const [partition] = await mq.describe("table");
+  expect(partition?.nextOffset).toBeGreaterThanOrEqual(3 * BATCHES * 50);
+  expect(partition?.nextOffset).toBeLessThanOrEqual((3 * BATCHES + unknown) * 50);
 });
