@@ -3,7 +3,7 @@ import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
 import { listEntries } from "@dt/kv/internal";
 import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessKey } from "@dt/raft";
-import { historyTerm } from "@dt/raft/internal";
+import { historyTerm, WITNESS_LEVEL } from "@dt/raft/internal";
 import { RpcError, Status } from "@dt/rpc";
 import {
   askCandidates,
@@ -441,22 +441,23 @@ export class GroupAdmin {
   }
 
   /**
-   * Whether a group has committed the membership that adds its witness. Also true if `authorize` does not permit the query.
+   * Whether a group has committed the membership that adds its witness. Also true if its feature level has no witnesses,
+   * or if `authorize` does not permit the query.
    * @internal
    */
   hasVotingWitness(groupId: number): Promise<boolean> {
     return this.#finalMembers(groupId).then(
-      ({ witnesses }) => witnesses.length > 0,
+      ({ witnesses, level }) => witnesses.length > 0 || level < WITNESS_LEVEL,
       (error: unknown) => error instanceof RpcError && REJECTIONS.has(error.status),
     );
   }
 
   /** The committed membership of a group. It is empty while a change is in progress. */
-  async #finalMembers(groupId: number): Promise<typeof NO_MEMBERS> {
+  async #finalMembers(groupId: number): Promise<typeof NO_MEMBERS & { level: number }> {
     const status = await new RaftAdmin(this.#raft, groupId).status({ timeoutMs: RESPONSE_MS });
     const { voters = [], nextVoters = [], witnesses = [] } = status.configuration ?? {};
     const isFinal = status.configurationIndex <= status.commitIndex && nextVoters.length === 0;
-    return isFinal ? { voters, witnesses } : NO_MEMBERS;
+    return { ...(isFinal ? { voters, witnesses } : NO_MEMBERS), level: status.level };
   }
 
   /** Creates the record of a new witness. Returns null if the entry needs no change. */
