@@ -14,7 +14,7 @@ interface PartitionHistory {
   readonly timestampMs: number;
 }
 
-/** The histories of a partition after its first one, oldest first. */
+/** The histories of a partition after its first one, oldest first. See `withUncommitted` for two elements with the same term. */
 export type Histories = readonly PartitionHistory[];
 
 /** No message has this offset. */
@@ -27,6 +27,16 @@ export function historyTermOf(histories: Histories): number {
 /** The offset from which the messages of a history are lost. Infinity for the current history. */
 export function endOfHistory(histories: Histories, historyTerm: number): number {
   return histories.find(({ term }) => term > historyTerm)?.offset ?? Infinity;
+}
+
+/**
+ * Records that a recovery has kept the messages from `offset` on without knowing whether they were committed. A lost leader may
+ * have stored other messages there, so earlier histories end at `offset`. The second element of that term keeps its first new message.
+ */
+export function withUncommitted(histories: Histories, offset: number): Histories {
+  const at = histories.findIndex((history) => history.offset > offset);
+  const next = histories[at];
+  return next === undefined ? histories : histories.toSpliced(at, 0, { ...next, offset });
 }
 
 /**

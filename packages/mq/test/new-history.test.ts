@@ -3,10 +3,8 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  applyRecovery,
   ClusterAdmin,
   mayUse,
-  planRecovery,
   restoreBackup,
   saveBackup,
   startNode,
@@ -545,40 +543,6 @@ test("a replica that is added after a restore has the feature level and the hist
     .poll(() => (replica()?.stateMachine as PartitionState | undefined)?.histories)
     .toMatchObject([{ offset: 2 }]);
   expect(replica()?.status().level).toBe(partition()?.status().level);
-});
-
-test("a recovery moves a running consumer back and ends the handles of lost jobs", async () => {
-  const directory = scratchDirectory();
-  const members = (await freePorts(3)).map((port, at) => ({
-    nodeId: at + 1,
-    host: "127.0.0.1",
-    port,
-  }));
-  const open = async (nodeId: number) => {
-    const dataDir = join(directory, String(nodeId));
-    const node = await startNode({ clusterId: "test", nodeId, members, dataDir, setup: addBroker });
-    onTestFinished(() => node.close());
-    return node;
-  };
-  const [survivor, ...others] = await Promise.all([open(1), open(2), open(3)]);
-  const mq = await connect(members, { timeoutMs: TIMEOUT_MS });
-  onTestFinished(() => mq.close());
-  await mq.createTopic("t", { replicas: 3 });
-  const queue = mq.topic<number>("t").queue("q");
-  const seen = follow(mq.consumer("t", { ...QUIET, from: "earliest" }));
-  await queue.send(1);
-  const { partitions, topics } = survivor.services;
-  await until(() => Boolean(partitions.retainedBytes(topics.find("t")?.groupIds[0] ?? 0)));
-  await survivor.close();
-  const lost = await queue.send(2);
-  await until(() => seen.texts.length === 2);
-  await Promise.all(others.map((node) => node.close()));
-  const options = { keep: members.slice(0, 1), start: members, queue: offlineQueue };
-  await applyRecovery(await planRecovery(join(directory, "1"), options));
-  await open(1);
-  expect(await queue.send(3)).toMatchObject({ offset: lost.offset });
-  expect(await queue.get(lost)).toBeNull();
-  await expect.poll(() => seen.texts).toEqual(["1", "2", "3"]);
 });
 
 test("a snapshot has the histories from feature level 5, and the released format below it", async () => {

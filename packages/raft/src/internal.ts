@@ -25,5 +25,5 @@ export { readLevel } from "./entry/level-payload.ts";
 export { renewSnapshot, type RenewState } from "./node/recovery/renew-snapshot.ts";
 export { renewEntries } from "./node/recovery/renew-entries.ts";
 export { addLocateCommand } from "./transport/handlers/locate.ts";
-export { NEW_HISTORY_LEVEL } from "./entry/level-payload.ts";
+export { NEW_HISTORY_LEVEL, UNCOMMITTED_TAIL_LEVEL, WITNESS_LEVEL } from "./entry/level-payload.ts";
 export { keepSessions } from "./transport/handlers/session-commands.ts";

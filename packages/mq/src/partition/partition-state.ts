@@ -5,13 +5,18 @@ import { historyTerm, type HistoryStart } from "@dt/raft/internal";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
 import { COMPACTION_LEVEL, EntryKind } from "../command/numbers.ts";
 import type { QueueSummary } from "../command/work.ts";
-import { historyTermOf, type Histories } from "../history.ts";
+import { historyTermOf, withUncommitted, type Histories } from "../history.ts";
 import { CompactedLog } from "./compacted-log.ts";
 import { OffsetIndex } from "./offset-index.ts";
 import { decodePartition, encodePartition } from "./partition-snapshot.ts";
 import { ProducerTable } from "./producer-table.ts";
 import { summarizeQueues } from "./queue-description.ts";
-import { INDEXED_TRIM_BYTES, readFirstRetained, STEP_TRIM_BYTES } from "./trim-entry.ts";
+import {
+  INDEXED_TRIM_BYTES,
+  readFirstRetained,
+  STEP_TRIM_BYTES,
+  UNCOMMITTED_TRIM_BYTES,
+} from "./trim-entry.ts";
 import { decodeWorkChange } from "./work-change.ts";
 import { WorkQueues } from "./work-queues.ts";
 
@@ -30,6 +35,8 @@ export class PartitionState implements StateMachine<number> {
   compacted: CompactedLog = new CompactedLog();
   /** @internal */
   histories: Histories = [];
+  /** The argument of `onUncommittedTail` until the leader has recorded it, and otherwise 0. It is not replicated. @internal */
+  tailAfterIndex = 0;
   /** The offset of the oldest available message. */
   startOffset = 0;
   /** The offset that the next message will get. */
@@ -86,6 +93,11 @@ export class PartitionState implements StateMachine<number> {
       const own = Math.max(last + 1, Math.min(term, historyTerm(0, timestampMs)));
       this.histories = [...this.histories, { term: own, offset: this.nextOffset, timestampMs }];
     }
+  }
+
+  /** @internal */
+  onUncommittedTail(commitIndex: number): void {
+    this.tailAfterIndex = commitIndex;
   }
 
   accepts(bizType: number, level: number = COMPACTION_LEVEL): boolean {
@@ -244,6 +256,8 @@ export class PartitionState implements StateMachine<number> {
           this.onCheckpoint?.(buf.readUInt8(end - 1));
         } else if (end - start === INDEXED_TRIM_BYTES) {
           this.marks.startAt(readFirstRetained(buf, start));
+        } else if (end - start === UNCOMMITTED_TRIM_BYTES) {
+          this.histories = withUncommitted(this.histories, readUint64(buf, start + 8));
         }
         return this.#trim(readUint64(buf, start), index);
     }

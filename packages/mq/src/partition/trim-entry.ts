@@ -9,10 +9,20 @@ export const STEP_TRIM_BYTES = 9;
 /** At this size, the index entry of the first retained batch follows. It requires `EXPIRY_LEVEL`. */
 export const INDEXED_TRIM_BYTES = 40;
 
+/** At this size, the offset for `withUncommitted` follows. It requires `UNCOMMITTED_TAIL_LEVEL`. */
+export const UNCOMMITTED_TRIM_BYTES = 16;
+
 const FIELDS = ["offset", "index", "bytes", "stampMs"] as const;
 
 export function encodeTrim(offset: number, first: OffsetIndexEntry | null): Buffer {
-  const values = [offset, ...(first === null ? [] : FIELDS.map((field) => first[field]))];
+  return encode([offset, ...(first === null ? [] : FIELDS.map((field) => first[field]))]);
+}
+
+export function encodeUncommitted(offset: number): Buffer {
+  return encode([0, offset]);
+}
+
+function encode(values: readonly number[]): Buffer {
   const payload = Buffer.alloc(8 * values.length);
   values.forEach((value, at) => writeUint64(payload, 8 * at, value));
   return payload;

@@ -23,6 +23,7 @@ import { ProduceHandler } from "./produce/produce-handler.ts";
 import { isRejectionCode, rejectRequest } from "../rejection.ts";
 import { QuietExpiry } from "./quiet-expiry.ts";
 import { maxAgeMs, retainedOffset } from "./retention.ts";
+import { hasUncommittedTail, recordUncommittedTail } from "./uncommitted-tail.ts";
 import { PlaceholderQueue } from "./work/placeholder-queue.ts";
 import { WorkQueueHandler } from "./work/work-handler.ts";
 import { timeOf } from "../group-time.ts";
@@ -57,6 +58,8 @@ export class Partition {
   readonly #placeholder: PlaceholderQueue;
   readonly #options: () => PartitionOptions;
   #isLeading = false;
+  /** The term in which this node is the leader, even if it does not serve requests yet. */
+  #electedTerm: number | null = null;
   /** Null unless this node is the leader. */
   #retention: NodeJS.Timeout | null = null;
   /** Limits the log to one warning per outage of the metadata. */
@@ -104,6 +107,17 @@ export class Partition {
 
   /** See `onLeading` of a raft group. */
   onLeading(term: number | null): void {
+    this.#electedTerm = term;
+    if (term === null || !hasUncommittedTail(this.#group, this.state)) {
+      return this.#lead(term);
+    }
+    // Until the tail is recorded, the histories could let a consumer skip, or a job handle name another job.
+    void recordUncommittedTail(this.#group, this.state, term)
+      .catch((error: unknown) => this.#electedTerm === term && this.#hooks.onError?.(error))
+      .then(() => this.#electedTerm === term && this.#lead(term));
+  }
+
+  #lead(term: number | null): void {
     this.#isLeading = term !== null;
     this.#producer.onLeading(term);
     this.#compactor.onLeading(term);
@@ -127,7 +141,11 @@ export class Partition {
   /** Resolves when `state` is up to date. A follower rejects unless it may ask the leader. */
   confirm(mayAskLeader: boolean = false): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#group.read({ ready: resolve, fail: reject }, mayAskLeader);
+      const ready = (): void =>
+        mayAskLeader || this.#isLeading || !hasUncommittedTail(this.#group, this.state)
+          ? resolve()
+          : void setImmediate(() => resolve(this.confirm()));
+      this.#group.read({ ready, fail: reject }, mayAskLeader);
     });
   }
 
@@ -169,10 +187,9 @@ export class Partition {
       case MqCommand.describe:
         return this.#describe(request, end > start && body[start] === WITH_DISK);
       case MqCommand.histories:
-        return this.#group.read({
-          ready: () => request.reply(encodeJson, this.state.histories),
-          fail: (error) => failRequest(request, error),
-        });
+        return void this.confirm()
+          .then(() => request.reply(encodeJson, this.state.histories))
+          .catch((error: unknown) => failWith(request, error));
       case MqCommand.compact:
         return isOffset(body, start, end)
           ? this.#compact(request, readUint64(body, start))

@@ -13,7 +13,7 @@
  * - 5: state machines act on the start of a new history; see core/history.ts. `dt/mq` frees the expired files of quiet
  *   topics, and the offsets of deleted ones. `dt/service` adds rules for SQL.
  * - 6: a new history keeps the revisions of a flat store below 10^14. `dt/cluster` adds creation terms, and abandons nodes
- *   through consensus. `dt/service` adds exact imports.
+ *   through consensus. `dt/mq` records the uncommitted messages that a recovery has kept. `dt/service` adds exact imports.
  *   The snapshots of partitions must stay as at level 5, because backups label them so.
  */
 export const KNOWN_LEVEL = 6;
@@ -21,6 +21,8 @@ export const KNOWN_LEVEL = 6;
 export const WITNESS_LEVEL = 1;
 /** The feature level from which state machines may act on a new history. */
 export const NEW_HISTORY_LEVEL = 5;
+/** The feature level from which `StateMachine.onUncommittedTail` gets a commit index from before a restart. */
+export const UNCOMMITTED_TAIL_LEVEL = 6;
 /** Below this feature level, a node may return to 0.4.0, which does not start with a reported gap that no member can fill. */
 export const GAP_LEVEL = 5;
 

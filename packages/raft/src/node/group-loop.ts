@@ -235,6 +235,9 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       if (leaderId !== 0 && leaderId !== nodeId) {
         this.followedId = leaderId;
       }
+      if (leaderId === nodeId) {
+        this.#parts.ownCommit.onElected();
+      }
       this.#deps.logger[level]({ groupId, nodeId, ...output.roleChange }, "role changed");
     }
     if (output.configuration !== null) {

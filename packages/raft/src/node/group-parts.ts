@@ -25,6 +25,7 @@ import { asAsync, type KeptResults, type StateMachine } from "./state-machine.ts
 import type { DurableState } from "./store/durable-state.ts";
 import { MachineTasks } from "./store/machine-tasks.ts";
 import type { RaftTransport } from "./transport.ts";
+import { OwnCommit } from "./recovery/own-commit.ts";
 import { TurnSignal } from "./scheduler/turn-signal.ts";
 import { WaiterGuard } from "./pipeline/waiter-guard.ts";
 import { WitnessClient } from "./witness-client.ts";
@@ -70,6 +71,7 @@ export interface GroupParts<R> {
   readonly witnesses: () => WitnessClient;
   readonly inspector: ReplicaInspector;
   readonly integrity: ReplicaIntegrity;
+  readonly ownCommit: OwnCommit;
   /** Starts the repair of what `integrity` has found. */
   readonly onFaulty: () => void;
   /** The pending requests of `GroupAdmin`. */
@@ -252,6 +254,7 @@ export function makeGroupParts<R>(
     witnesses,
     inspector,
     integrity,
+    ownCommit: new OwnCommit(core, config.stateMachine, opened.state),
     onFaulty: events.onFaulty,
     adminRequests,
     hooks: hasHooks

@@ -31,6 +31,7 @@ import { checkNewMembers } from "./admin/new-members.ts";
 import { softwareVersion } from "./software-version.ts";
 import { configOf } from "./recovery/recover-state.ts";
 import { openState, type OpenedState } from "./recovery/open-state.ts";
+import { stateToResume } from "./recovery/own-commit.ts";
 import { Lack } from "./recovery/replica-integrity.ts";
 import { ReplicaRepair } from "./recovery/replica-repair.ts";
 import {
@@ -139,7 +140,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
         ...(config.storeRun === undefined ? {} : { storeRun: config.storeRun }),
         members: config.members,
         options: config.options,
-        state,
+        state: stateToResume(state, config.stateMachine),
         snapshotConfig: configOf(snapshot),
         appliedIndex: snapshot?.index ?? 0,
         evictsUnapplied: asAsync(config.stateMachine) !== null,

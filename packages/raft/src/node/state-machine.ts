@@ -26,6 +26,13 @@ export interface StateMachine<R = unknown> {
    */
   startHistory?(start: HistoryStart): void;
 
+  /**
+   * Called on a new leader that is about to commit the start of a new history. `commitIndex` is the last commit that it knows of.
+   * A lost leader may have committed other entries after that index. Not called if the replica knows of no commit.
+   * @internal
+   */
+  onUncommittedTail?(commitIndex: number): void;
+
   /** Whether `applyBatch` may call `entries.yieldTurn`. Read once. Default false. @internal */
   readonly yieldsTurns?: boolean;
 

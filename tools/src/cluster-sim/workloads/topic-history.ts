@@ -86,16 +86,14 @@ export class TopicHistory {
       return unreadable;
     }
     const stored = this.#readers.get(FINAL_READER) ?? new Set();
-    const findSkipped = (): string[] =>
+    const skipped = await world.waitFor(READ_MS, () =>
       [...this.#readers].flatMap(([reader, values]) => {
         const missed = [...stored].filter((value) => !values.has(value));
         return missed.length === 0
           ? []
           : `${reader} skipped ${missed.length} messages of ${this.#topic}, from ${missed[0]}`;
-      });
-    if ((await world.waitFor(READ_MS, findSkipped)).length > 0) {
-      this.#permitUncommitted(stored);
-    }
+      }),
+    );
     const discarded = new Set(
       [...this.#sends].flatMap(([value, call]) =>
         !stored.has(value) && losses.covers(this.#topic, call) ? value : [],
@@ -110,37 +108,13 @@ export class TopicHistory {
       ...(result && { partition: String(result.partition), offset: result.offset }),
     }));
     return [
-      ...findSkipped(),
+      ...skipped,
       ...checkQueueHistory(
         [...sends, ...this.#steps].filter(
           (each) => !("value" in each && discarded.has(each.value)),
         ),
       ),
     ];
-  }
-
-  /**
-   * A recovery keeps the uncommitted messages of a former leader. A reader may skip such a message if it was never
-   * acknowledged, and the reader has read a lost message at its offset. That read then counts for the kept message.
-   */
-  #permitUncommitted(stored: ReadonlySet<string>): void {
-    const reads = this.#steps.filter((step) => step.event === "read");
-    for (const { consumer, partition, offset, value } of reads) {
-      const call = this.#sends.get(value);
-      const mayBeUncommitted =
-        call?.outcome === "unknown" && this.#app.cluster.losses.covers(this.#topic, call);
-      if (consumer !== FINAL_READER || !mayBeUncommitted) {
-        continue;
-      }
-      for (const lost of reads) {
-        const values = this.#readers.get(lost.group ?? lost.consumer);
-        const isAtOffset = lost.partition === partition && lost.offset === offset;
-        if (isAtOffset && !stored.has(lost.value) && values?.has(value) === false) {
-          values.add(value);
-          this.#steps[this.#steps.indexOf(lost)] = { ...lost, value };
-        }
-      }
-    }
   }
 
   async #readAll(): Promise<string[]> {

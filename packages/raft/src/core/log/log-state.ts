@@ -48,7 +48,7 @@ export interface HeardCommit {
   /** The highest term of an entry that a leader reported as committed. Default 0: unknown. */
   readonly entryTerm?: number;
   /**
-   * The last entry of this node's log that it knew to be committed. A restarted node applies up to it without a leader.
+   * The last entry of this node's log that it knew to be committed. With `servesStaleReads`, a restarted node applies up to it without a leader.
    * Index 0 withdraws the previous value.
    */
   readonly own?: { readonly index: number; readonly term: number };

@@ -25,7 +25,6 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   readonly #live: LiveOptions;
   /** A file-backed log persists the leader's commit index for the next startup. */
   readonly #log: { keepHeardCommit?(heard: HeardCommit): void };
-  readonly #keepsOwnCommit: boolean;
   readonly #ticker: Ticker;
   readonly #memory: GroupMemory;
   /** Stops the group after a fatal error. */
@@ -52,7 +51,6 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     this.#parts = parts;
     this.#live = live;
     this.#log = log as typeof log & { keepHeardCommit?(heard: HeardCommit): void };
-    this.#keepsOwnCommit = config.stateMachine.servesStaleReads === true;
     this.#ticker = deps.ticker ?? new Ticker(deps.clock);
     this.#onError = onError;
     this.#memory = new GroupMemory(deps.memory ?? new NodeMemory());
@@ -139,22 +137,11 @@ export class GroupTicks<R> implements Quiescible, Ticking {
 
   #keepCommit(): void {
     const { heardCommit } = this.core;
-    const own = this.#keepsOwnCommit ? this.#ownCommit() : undefined;
-    this.#log.keepHeardCommit?.(own === undefined ? heardCommit : { ...heardCommit, own });
-  }
-
-  #ownCommit(): HeardCommit["own"] {
+    const { availability, ownCommit } = this.#parts;
     // A recovery may have discarded entries that this node has applied. The conflict stops the group, and the next
     // start can truncate those entries only if it does not take them as committed.
-    if (this.#parts.availability.stopped?.code === "DT_RAFT_INTERNAL") {
-      return { index: 0, term: 0 };
-    }
-    const { core } = this;
-    // A leader can commit entries before its own write of them is complete.
-    const index = Math.min(core.commitIndex, core.durableIndex);
-    // After a snapshot has replaced the log, no entry is durable until the next write completes.
-    const term = core.termAt(index);
-    return term > 0 ? { index, term } : undefined;
+    const own = ownCommit.toStore(availability.stopped?.code === "DT_RAFT_INTERNAL");
+    this.#log.keepHeardCommit?.(own === undefined ? heardCommit : { ...heardCommit, own });
   }
 
   /**
@@ -182,7 +169,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
       // The awaited event may have happened by the next tick.
       this.#nextMaintenanceMs = isTimed ? 0 : nowMs + MAINTENANCE_MS;
       this.#maintainedBytes = writes.totalBytes;
-    } else if (this.#keepsOwnCommit) {
+    } else if (this.#parts.ownCommit.isUrgent) {
       this.#keepCommit();
     }
     if (!signal.isGiven) {
