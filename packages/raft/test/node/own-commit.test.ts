@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { HeardCommit } from "../../src/core/log/log-state.ts";
+import { KNOWN_LEVEL } from "../../src/entry/level-payload.ts";
 import { MemoryLog } from "../../src/log/memory-log.ts";
 import type { LogState } from "../../src/log/raft-log.ts";
 import { forceMembers, planForcedMembers } from "../../src/node/recovery/forced-members.ts";
@@ -78,4 +79,48 @@ test("a survivor that has applied more than a forced log follows that log after 
   await write(cluster, (await cluster.leader()).group, 1, "later");
   await cluster.runUntil("the later write", () => items(cluster, ahead).length === 2);
   expect(items(cluster, ahead)).toEqual(["kept0", "later0"]);
+});
+
+test.for([
+  ["its last commit from before two restarts", true, 1],
+  ["nothing if it has no record", false, 0],
+] as const)("the first leader of a history reports %s", async ([, hasRecord, count]) => {
+  const reported: number[] = [];
+  const cluster = new GroupCluster(3, { maxLevel: KNOWN_LEVEL });
+  cluster.makeMachine = () =>
+    Object.assign(new ListMachine(), { onUncommittedTail: (at: number) => void reported.push(at) });
+  for (const node of cluster.nodes) {
+    node.log = new RecordingLog({ defer: (task) => cluster.clock.defer(task) });
+  }
+  await cluster.start();
+  const { id, group } = await cluster.leader();
+  await cluster.runUntil("the level", () => group.status().level === KNOWN_LEVEL);
+  await write(cluster, group, 3);
+  const { commitIndex } = group.status();
+  for (const node of [1, 2, 3]) {
+    await cluster.stop(node);
+  }
+  await cluster.start(id);
+  await cluster.run(2000);
+  // Unlike a member that serves stale reads, it applies nothing without a leader.
+  expect(items(cluster, id)).toEqual([]);
+  await cluster.stop(id);
+
+  const log = cluster.node(id).log as RecordingLog;
+  log.records.splice(hasRecord ? Infinity : 1);
+  const start = [1, 2, 3].map((nodeId) => ({ nodeId, host: `host${nodeId}`, port: 7000 + nodeId }));
+  const voters = start.filter(({ nodeId }) => nodeId === id);
+  const newHistory = { level: KNOWN_LEVEL };
+  const wanted = { nodeId: id, voters, start, snapshotConfig: null, wallMs: 1, newHistory };
+  const forced = forceMembers(log, planForcedMembers(await log.open(), wanted)).then(() =>
+    log.close(),
+  );
+  await cluster.run(20);
+  await forced;
+  for (let starts = 0; starts < 2; starts++) {
+    await cluster.start(id);
+    await cluster.runUntil("the kept writes", () => items(cluster, id).length === 3);
+    await cluster.stop(id);
+  }
+  expect(reported).toEqual(Array.from({ length: count }, () => commitIndex));
 });

@@ -39,9 +39,9 @@ export class OwnCommit {
   /** Returns the value to store, if any. `hasConflict` withdraws it. */
   toStore(hasConflict: boolean): HeardCommit["own"] {
     const core = this.#core;
-    const isWanted =
-      this.#stateMachine.onUncommittedTail !== undefined && core.level >= UNCOMMITTED_TAIL_LEVEL;
-    if (!this.isUrgent && !isWanted) {
+    // After a restart, the level can be unknown until the log is applied.
+    const hasLevel = core.level >= UNCOMMITTED_TAIL_LEVEL || this.#stored !== undefined;
+    if (!this.isUrgent && !(hasLevel && this.#stateMachine.onUncommittedTail !== undefined)) {
       return undefined;
     }
     if (hasConflict) {
