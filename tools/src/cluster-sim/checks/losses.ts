@@ -12,6 +12,11 @@ export class Losses {
     this.#periods.forEach((period) => (period.untilMs = Math.min(period.untilMs, nowMs)));
   }
 
+  /** The number of recoveries of a subject's groups. Restores do not count. */
+  count(subject: string): number {
+    return this.#periods.filter((each) => each.subject === subject).length;
+  }
+
   /** Whether the effect of a call may be lost. Without a call, whether anything may be. */
   covers(subject: string, { startMs, endMs }: Interval = { startMs: 0, endMs: Infinity }): boolean {
     return this.#periods.some(

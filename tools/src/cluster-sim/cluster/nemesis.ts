@@ -72,10 +72,16 @@ export class Nemesis {
     const cluster = this.#cluster;
     const random = this.#random;
     // A partition rejects sends while any of its replicas has a full disk.
-    const names = this.#names.filter((name) => name !== "full-disk");
+    const names = this.#names.filter((each) => each !== "full-disk");
     const groups = groupsOn(cluster.machines);
     const victims = this.#victims(random.pick([1, 1, 1, 2]));
-    const heal = inject(cluster, names.length > 0 ? random.pick(names) : "kill", victims);
+    const name = names.length > 0 ? random.pick(names) : "kill";
+    // A single node has no other clock to compare, so a retry stays due by its wrong one.
+    const heal = inject(
+      cluster,
+      name === "clock" && cluster.machines.length === 1 ? "kill" : name,
+      victims,
+    );
     if (random.chance(0.5)) {
       // The others must also be able to connect anew.
       await cluster.world.sleep(random.between(0, 15_000));

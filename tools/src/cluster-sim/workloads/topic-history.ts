@@ -22,11 +22,14 @@ export class TopicHistory {
   readonly #app: Application;
   readonly #topic: string;
   readonly #sends = new Map<string, Call<Position> & { producer: string }>();
-  readonly #steps: (ReadEvent | GiveEvent | MoveEvent)[] = [];
+  readonly #steps: (ReadEvent | GiveEvent | MoveEvent | (MoveEvent & { value: string }))[] = [];
   /** By reader and partition, the first unread offset. The story shows when a reader passes it. */
   readonly #positions = new Map<string, number>();
   /** By consumer or group, the values that it has read. */
   readonly #readers = new Map<string, Set<string>>();
+
+  /** By consumer and partition, how often it has moved back to a message that it had read. */
+  readonly #repeats = new Map<string, number>();
 
   /** By consumer and partition, the offset after its last read. Null unless `isKafka`. */
   readonly #continuations: Map<string, number> | null;
@@ -59,6 +62,9 @@ export class TopicHistory {
           ? { ...step, event: "move", group }
           : { ...step, event: "give" },
       );
+    }
+    if (group === undefined && losses.covers(this.#topic)) {
+      this.#permitRepeat(consumer, partition, offset, value);
     }
     this.#continuations?.set(`${consumer}/${partition}`, offset + 1);
     const expected = this.#positions.get(`${reader}/${partition}`) ?? 0;
@@ -115,6 +121,26 @@ export class TopicHistory {
         ),
       ),
     ];
+  }
+
+  /** A consumer repeats the messages whose commit the survivor did not know of, at most once per recovery. */
+  #permitRepeat(consumer: string, partition: number, offset: number, value: string): void {
+    const key = `${consumer}/${partition}`;
+    const { losses, world } = this.#app.cluster;
+    const repeats = this.#repeats.get(key) ?? 0;
+    const last = this.#steps.findLast(
+      (step) =>
+        step.event === "read" && step.consumer === consumer && step.partition === String(partition),
+    );
+    const isBack = last?.event === "read" && offset <= last.offset;
+    if (isBack && this.#readers.get(consumer)?.has(value) && repeats < losses.count(this.#topic)) {
+      world.tell(
+        `${consumer} moves back ${last.offset + 1 - offset} messages in partition ${partition}`,
+      );
+      this.#repeats.set(key, repeats + 1);
+      // The value removes this step too if a later recovery discards the message.
+      this.#steps.push({ event: "move", consumer, partition: String(partition), offset, value });
+    }
   }
 
   async #readAll(): Promise<string[]> {
