@@ -7,15 +7,13 @@ import { sharedLookup } from "@dt/rpc/internal";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Security } from "../security/security.ts";
+import { askSeed, SEED_MS } from "./seed.ts";
 import type { StoredCallers } from "./stored-callers.ts";
 
 const UNKNOWN_COMMAND = "DT_RPC_UNKNOWN_COMMAND";
 
 const PAUSE_MS = 500;
 const CALL_MS = 1000;
-/** A load balancer sends each connection to a random node. These miss one node of four with a probability of 1 in a million. */
-const SEED_CONNECTIONS = 48;
-const SEED_MS = 5000;
 /** Interval of the log line about missing members. */
 const LOG_INTERVAL_MS = 30_000;
 
@@ -83,16 +81,16 @@ export async function isBootstrapping(
   });
   // A node without data is no survivor. Without a response, dt cluster recover would take it for a member that cannot recover.
   server.commands.on(RECOVER_COMMAND, (request) => request.replyBytes(Buffer.from("null")));
-  const clientOf = ({ host, port }: HostPort): RpcClient =>
+  const clientOf = ({ host, port }: HostPort, lookup = sharedLookup): RpcClient =>
     new RpcClient({
       ...security.clientOptions,
       address: { host, port },
       identity: { clusterId },
-      lookup: sharedLookup,
+      lookup,
       firstResponseTimeoutMs: CALL_MS,
       reconnectMaxMs: PAUSE_MS,
     });
-  const clients = others.map(clientOf);
+  const clients = others.map((member) => clientOf(member));
   const isOlder = async (member: Member, at: number): Promise<boolean> => {
     if (!(await meet(clients[at] as RpcClient, member, nodeId, config, discovery))) {
       return false;
@@ -121,11 +119,7 @@ export async function isBootstrapping(
       }
       const missing = others.filter((member) => discovery.missing.includes(member.nodeId));
       const mayBootstrap = nodeId !== 0 && missing.length === 0;
-      const { hasLaterNode, errors } = await askSeed(
-        config,
-        clientOf,
-        mayBootstrap ? SEED_CONNECTIONS : 1,
-      );
+      const { hasLaterNode, errors } = await askSeed(config, clientOf, mayBootstrap, signal);
       if (hasLaterNode) {
         return false;
       }
@@ -157,43 +151,6 @@ export async function isBootstrapping(
     await Promise.all([...clients.map((client) => client.close()), server.close({ drainMs: 0 })]);
     await callers.idle;
   }
-}
-
-/**
- * Asks whether `cluster.seed` reaches a node that is not an initial member. Such a node can outlive the data of all initial members.
- * `errors` is empty unless all connections have failed.
- */
-async function askSeed(
-  { seed, members, clusterId }: ServerConfig,
-  clientOf: (address: HostPort) => RpcClient,
-  connections: number,
-): Promise<{ readonly hasLaterNode: boolean; readonly errors: readonly unknown[] }> {
-  if (seed === undefined) {
-    return { hasLaterNode: false, errors: [] };
-  }
-  const ask = async (): Promise<boolean> => {
-    await using client = clientOf(seed);
-    await client.connect({ timeoutMs: SEED_MS });
-    const peer = client.connection?.peer;
-    return (
-      peer?.clusterId === clusterId &&
-      peer.nodeId !== 0 &&
-      members.every(({ nodeId }) => nodeId !== peer.nodeId)
-    );
-  };
-  const endMs = performance.now() + SEED_MS;
-  const results = await Promise.allSettled(Array.from({ length: connections }, ask));
-  // Concurrent connections share one lookup, so they all reach the same node if DNS balances the seed.
-  for (let lookups = 1; lookups < connections && performance.now() < endMs; lookups++) {
-    results.push(...(await Promise.allSettled([ask()])));
-  }
-  const errors = results.flatMap((result): unknown[] =>
-    result.status === "rejected" ? [result.reason] : [],
-  );
-  return {
-    hasLaterNode: results.some((result) => result.status === "fulfilled" && result.value),
-    errors: errors.length === results.length ? errors : [],
-  };
 }
 
 /** The end of the config group's log on a serving member. Undefined until that group is open. */

@@ -21,7 +21,10 @@ export const lookup: LookupFunction = (name, options, done) => {
       if (host === undefined || error !== undefined) {
         done(systemError(error ?? "ENOTFOUND", name), []);
       } else {
-        done(null, options.all === true ? [{ address: host.address, family: 4 }] : host.address, 4);
+        const all = (network.listsAllAddresses && balanced ? balanced : [host]).map(
+          ({ address }) => ({ address, family: 4 }),
+        );
+        done(null, options.all === true ? all : host.address, 4);
       }
     });
   };

@@ -26,6 +26,8 @@ export class Network {
   readonly hosts: Host[] = [];
   /** The hosts behind each load balancer, by its name. */
   readonly balancers: Map<string, () => readonly Host[]> = new Map();
+  /** The name of a load balancer resolves to all its hosts in order, instead of a random one. */
+  listsAllAddresses = false;
   readonly random: SimRandom;
   readonly #usualMs: number;
   readonly #impairments = new Set<{ route: Route; link: Partial<Link> }>();

@@ -15,7 +15,11 @@ import type { World } from "../../../src/cluster-sim/runtime/world.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 
 /** Recovers five pods on the last two, and then starts the initial members again. */
-async function loseInitialMembers(world: World, emptied: number, hasSeed: boolean) {
+async function loseInitialMembers(
+  world: World,
+  emptied: number,
+  seed: "none" | "balanced" | "listed" | "slow",
+) {
   const cluster = await startCluster(world, {
     hasPods: true,
     nodes: 5,
@@ -29,8 +33,16 @@ async function loseInitialMembers(world: World, emptied: number, hasSeed: boolea
   const [confirm] = /--confirm ".*?"/u.exec((await cluster.dt("cluster recover")).stderr) ?? [];
   await cluster.complete(`cluster recover ${confirm}`);
   lost.slice(0, emptied).forEach((pod) => (pod.disk = new Disk(world)));
-  if (!hasSeed) {
-    world.network.balancers.clear();
+  const { network } = world;
+  network.listsAllAddresses = seed === "listed";
+  if (seed === "none") {
+    network.balancers.clear();
+  } else if (seed !== "balanced") {
+    const pods = [...lost, ...cluster.machines];
+    let lookups = 0;
+    const next = () => (seed === "slow" ? [pods[lookups++ % pods.length]!] : pods);
+    network.balancers.forEach((_, name) => network.balancers.set(name, next));
+    pods.forEach((pod) => (pod.lookup = { delayMs: seed === "slow" ? 3000 : 0 }));
   }
   // The restore has listed all five pods as initial members, so the survivors would be found without the seed.
   cluster.initialMembers = lost;
@@ -83,15 +95,23 @@ export const SCENARIOS: Scenarios = {
   },
 
   async "abandoned initial members join through their last known peers"(world) {
-    await loseInitialMembers(world, 0, false);
+    await loseInitialMembers(world, 0, "none");
   },
 
   async "one former member keeps the empty initial members from creating a cluster"(world) {
-    await loseInitialMembers(world, 2, false);
+    await loseInitialMembers(world, 2, "none");
   },
 
   async "initial members with empty volumes find their cluster through the seed"(world) {
-    await loseInitialMembers(world, 3, true);
+    await loseInitialMembers(world, 3, "balanced");
+  },
+
+  async "empty initial members ask every address of the seed"(world) {
+    await loseInitialMembers(world, 3, "listed");
+  },
+
+  async "empty initial members wait for a slow name server that balances the seed"(world) {
+    await loseInitialMembers(world, 3, "slow");
   },
 
   async "a node that has joined rebuilds its config group from a leader that has also joined"(

@@ -1,0 +1,80 @@
+import type { LookupAddress } from "node:dns";
+import { addAbortListener } from "node:events";
+import { isIP, type LookupFunction } from "node:net";
+import type { HostPort } from "@dt/cluster";
+import type { RpcClient } from "@dt/rpc";
+import { createLookup } from "@dt/rpc/internal";
+import type { ServerConfig } from "../config/server-config.ts";
+
+/** A load balancer or a name server picks a random node each time. These tries miss one of four with a probability of 1 in a million. */
+const TRIES = 48;
+/** A slow name counts as constant once this many lookups have had the same result. */
+const CONSTANT_LOOKUPS = 4;
+export const SEED_MS = 5000;
+
+interface SeedResult {
+  readonly hasLaterNode: boolean;
+  /** Empty unless no connection has succeeded. */
+  readonly errors: readonly unknown[];
+}
+
+/**
+ * Asks whether `cluster.seed` reaches a node that is not an initial member. Such a node can outlive the data of all initial members.
+ * It connects to every address of the name. With `isThorough`, it also repeats the lookup and the connections.
+ */
+export async function askSeed(
+  { seed, members, clusterId }: ServerConfig,
+  clientOf: (address: HostPort, lookup: LookupFunction) => RpcClient,
+  isThorough: boolean,
+  signal: AbortSignal,
+): Promise<SeedResult> {
+  if (seed === undefined) {
+    return { hasLaterNode: false, errors: [] };
+  }
+  const found = { hasLaterNode: false, isReached: false, errors: [] as unknown[] };
+  const ask = async (address: LookupAddress): Promise<void> => {
+    // The client keeps the seed's name, because TLS verifies it.
+    await using client = clientOf(seed, (_host, { all }, done) =>
+      process.nextTick(done, null, all === true ? [address] : address.address, address.family),
+    );
+    await client.connect({ timeoutMs: SEED_MS });
+    const peer = client.connection?.peer;
+    found.isReached = true;
+    found.hasLaterNode ||=
+      peer?.clusterId === clusterId &&
+      peer.nodeId !== 0 &&
+      members.every(({ nodeId }) => nodeId !== peer.nodeId);
+  };
+  const onError = (error: unknown): void => void found.errors.push(error);
+  const tries = isThorough ? TRIES : 1;
+  const asked = new Map<string, Promise<unknown>>();
+  const endMs = performance.now() + SEED_MS;
+  for (let lookups = 1, varies = false; lookups <= tries && !found.hasLaterNode; lookups++) {
+    const addresses = (await addressesOf(seed.host, signal).catch(onError)) ?? [];
+    for (const each of addresses.filter(({ address }) => !asked.has(address))) {
+      varies = lookups > 1;
+      const length = Math.ceil(tries / addresses.length);
+      asked.set(each.address, Promise.all(Array.from({ length }, () => ask(each).catch(onError))));
+    }
+    const isConstant = !varies && lookups >= CONSTANT_LOOKUPS && performance.now() >= endMs;
+    if (asked.size === 0 || isConstant) {
+      break;
+    }
+  }
+  await Promise.all(asked.values());
+  signal.throwIfAborted();
+  return { hasLaterNode: found.hasLaterNode, errors: found.isReached ? [] : found.errors };
+}
+
+/** Waits as long as the resolver does, and never returns an earlier result. */
+async function addressesOf(host: string, signal: AbortSignal): Promise<LookupAddress[]> {
+  if (isIP(host) !== 0) {
+    return [{ address: host, family: isIP(host) }];
+  }
+  const { promise, resolve, reject } = Promise.withResolvers<LookupAddress[]>();
+  using _listener = addAbortListener(signal, () => reject(signal.reason));
+  createLookup()(host, { all: true }, (error, addresses) =>
+    error ? reject(error) : resolve(addresses as LookupAddress[]),
+  );
+  return await promise;
+}
