@@ -40,7 +40,7 @@ async function loseInitialMembers(
   } else if (seed !== "balanced") {
     const pods = [...lost, ...cluster.machines];
     let lookups = 0;
-    const next = () => (seed === "slow" ? [pods[lookups++ % pods.length]!] : pods);
+    const next = () => (seed === "slow" ? [pods[lookups++ % pods.length] ?? assert.fail()] : pods);
     network.balancers.forEach((_, name) => network.balancers.set(name, next));
     pods.forEach((pod) => (pod.lookup = { delayMs: seed === "slow" ? 3000 : 0 }));
   }

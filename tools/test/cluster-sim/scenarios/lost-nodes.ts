@@ -11,6 +11,7 @@ import { CONFIG_FILE, DATA_DIR, type Machine } from "../../../src/cluster-sim/cl
 import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
 import { install } from "../../../src/cluster-sim/operator/nodes.ts";
 import { loseMachines, recover } from "../../../src/cluster-sim/operator/recovery.ts";
+import { CUT } from "../../../src/cluster-sim/runtime/network.ts";
 import type { World } from "../../../src/cluster-sim/runtime/world.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 import { hostService } from "../../../src/cluster-sim/workloads/service.ts";
@@ -207,6 +208,29 @@ export const SCENARIOS: Scenarios = {
       await world.sleep(10_000);
     }
     assert.ok(lost.every(isAbandoned));
+  },
+
+  async "a lost node that returns and misses its removal is abandoned"(world) {
+    const cluster = await startCluster(world, { nodes: 3 });
+    const lost = cluster.machines[2] ?? assert.fail();
+    const disaster = await loseMachines(cluster, [lost], 0);
+    await recoverStopped(cluster, "node 3 will never start again");
+    lost.mayExitUntilMs = Infinity;
+    disaster.repower();
+    cluster.machines.forEach((machine) => cluster.start(machine));
+    const isCampaigning = ({ raft }: Machine) =>
+      (raft?.group(1)?.status().role ?? "follower") !== "follower";
+    while (!cluster.machines.some(isCampaigning)) {
+      await world.sleep(1);
+    }
+    // The connections outlast this fault.
+    const heal = world.network.impair((_from, to) => to === lost, CUT);
+    while (cluster.machines[0]?.raft?.group(1)?.configuration.members.length !== 2) {
+      await world.sleep(10);
+    }
+    heal();
+    await world.sleep(20_000);
+    assert.ok(isAbandoned(lost));
   },
 
   async "a survivor that has continued the old history with the lost nodes is rebuilt"(world) {

@@ -61,14 +61,16 @@ export class HistoryFence {
   review(): void {
     const before = this.#lastStartMs;
     const startMs = this.#startMs();
-    this.#lastStartMs = startMs;
-    if (before !== null && startMs !== null && startMs > before) {
+    if (before === null || startMs === null || startMs <= before) {
+      this.#lastStartMs = startMs;
+      return;
+    }
+    const { members, nextVoters, prepareIndex } = (this.#group as ClusterGroup).configuration;
+    // A joint configuration still has the abandoned nodes, which may never receive it.
+    if (nextVoters.length === 0) {
+      this.#lastStartMs = startMs;
       // A leader records a history while the groups serve, so its members stay connected.
-      const { members, nextVoters, prepareIndex } = (this.#group as ClusterGroup).configuration;
-      this.#events.onLaterHistory(
-        startMs,
-        nextVoters.length > 0 || prepareIndex > 0 ? members : [],
-      );
+      this.#events.onLaterHistory(startMs, prepareIndex > 0 ? members : []);
     }
   }
 
@@ -101,7 +103,12 @@ export class HistoryFence {
     }
     const theirs = announced ?? 0;
     const awaited = this.#awaited;
-    if (theirs > Math.max(own, awaited.startMs)) {
+    // The joint configuration that starts a history still lists the nodes that it abandons.
+    const isDropped =
+      theirs > own &&
+      theirs === awaited.startMs &&
+      !membersOf(peer).includes((this.#group as ClusterGroup).nodeId);
+    if (isDropped || theirs > Math.max(own, awaited.startMs)) {
       return this.#meetLater(peer, theirs, dialed);
     }
     if (awaited.startMs > Math.max(own, theirs)) {
@@ -119,7 +126,7 @@ export class HistoryFence {
   #meetLater(peer: PeerInfo, startMs: number, dialed: Member | undefined): Rejection | null {
     const { nodeId } = this.#group as ClusterGroup;
     if (dialed === undefined ? peer.capabilities.includes(ADDRESSED) : this.#isConfigured(dialed)) {
-      const members = valueOf(peer, MEMBERS)?.split(".").map(Number) ?? [];
+      const members = membersOf(peer);
       if (members.includes(nodeId)) {
         this.#awaited = { startMs, members };
         this.#events.onLaterHistory(startMs);
@@ -166,6 +173,10 @@ export function ageCapabilities(createdMs: number = 0): string[] {
 /** Returns Infinity unless the node is an initial member that knows its age. */
 export function announcedAgeMs(peer: PeerInfo): number {
   return numberOf(peer, AGE) ?? Infinity;
+}
+
+function membersOf(peer: PeerInfo): NodeId[] {
+  return valueOf(peer, MEMBERS)?.split(".").map(Number) ?? [];
 }
 
 function numberOf(peer: PeerInfo, prefix: string): number | null {
