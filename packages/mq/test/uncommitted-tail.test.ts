@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { endOfHistory } from "../src/history.ts";
 import { encodeTrim, encodeUncommitted } from "../src/partition/trim-entry.ts";
 import { EntryKind } from "../src/command/numbers.ts";
@@ -34,6 +34,23 @@ test.for([0, 40])(
     }
   },
 );
+
+test("messages that are appended meanwhile do not move the tail", async () => {
+  const { cluster, queue, states } = await startQueue();
+  const group = (await cluster.leaderOf(GROUP)).group(GROUP)!;
+  const state = states()[0]!;
+  await Promise.all([queue.send("0"), queue.send("1")]);
+  state.onUncommittedTail(group.status().commitIndex);
+  await queue.send("2");
+  state.histories = [{ term: 2 ** 24, offset: 3, timestampMs: 7 }];
+  const entries = group.entries.bind(group);
+  vi.spyOn(group, "entries").mockImplementationOnce(async (...args) => {
+    await queue.send("3");
+    return entries(...args);
+  });
+  await recordUncommittedTail(group, state, group.status().term);
+  expect(endOfHistory(state.histories, 0)).toBe(2);
+});
 
 test("the entry keeps its format", () => {
   expect(encodeUncommitted(258).toString("hex")).toBe("00000000000000000000000000000102");

@@ -56,5 +56,9 @@ export interface PartitionGroup {
   timeMs?(): number;
   leader(): LeaderHint | null;
   /** Includes the timestamp of the last log entry, and the feature level. A missing level counts as 0. */
-  status(): { readonly lastStampMs: number; readonly level?: number };
+  status(): {
+    readonly lastStampMs: number;
+    readonly level?: number;
+    readonly appliedIndex?: number;
+  };
 }

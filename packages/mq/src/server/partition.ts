@@ -108,7 +108,11 @@ export class Partition {
   /** See `onLeading` of a raft group. */
   onLeading(term: number | null): void {
     this.#electedTerm = term;
-    if (term === null || !hasUncommittedTail(this.#group, this.state)) {
+    if (term === null) {
+      return this.#lead(null);
+    }
+    if (!hasUncommittedTail(this.#group, this.state)) {
+      this.state.tailAfterIndex = 0;
       return this.#lead(term);
     }
     // Until the tail is recorded, the histories could let a consumer skip, or a job handle name another job.

@@ -29,14 +29,14 @@ export async function recordUncommittedTail(
   state.tailAfterIndex = 0;
 }
 
-/** Counts back from the next entry of the offset index. No batch may be appended meanwhile. */
+/** Counts back from the next entry of the offset index, or else from the last applied entry. */
 async function firstOffsetAfter(
   group: PartitionGroup,
   state: PartitionState,
   index: number,
 ): Promise<number> {
   const end = state.marks.all.find((mark) => mark.index > index);
-  const endIndex = end?.index ?? Infinity;
+  const endIndex = end?.index ?? (group.status().appliedIndex ?? index) + 1;
   let offset = end?.offset ?? state.nextOffset;
   let next = index + 1;
   // A leader trims and compacts only committed messages.

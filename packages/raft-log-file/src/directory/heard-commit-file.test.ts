@@ -43,6 +43,16 @@ test("stores a withdrawn commit index of the node's own", async () => {
   expect((await openOn(disk, path, IDENTITY)).latest).toEqual({ index: 9, term: 1, own: NOTHING });
 });
 
+test("writes a postponed commit index of the node's own without another call", async () => {
+  const disk = new FaultyDisk();
+  const path = await directoryOn(disk);
+  const file = await openOn(disk, path, IDENTITY);
+  file.keep({ index: 8, term: 1, own: { index: 8, term: 1 } });
+  file.keep({ index: 9, term: 1, own: { index: 9, term: 1 } });
+  await expect.poll(async () => (await openOn(disk, path, IDENTITY)).latest.own?.index).toBe(9);
+  await file.close();
+});
+
 test("ignores a file that is torn or belongs to another group", async () => {
   const disk = new FaultyDisk();
   const path = await directoryOn(disk);

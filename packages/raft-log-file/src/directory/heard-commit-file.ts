@@ -41,6 +41,7 @@ export class HeardCommitFile {
   #nextMs = 0;
   /** The time of its next write slot, or null if it is not waiting for one. */
   #turnMs: number | null = null;
+  #timer: NodeJS.Timeout | undefined;
   #writing: Promise<void> = Promise.resolve();
 
   private constructor(
@@ -78,18 +79,26 @@ export class HeardCommitFile {
   /** Records a commit index. Writes are rate-limited, so it can be called at any frequency. */
   keep(heard: HeardCommit, nowMs: number = performance.now()): void {
     this.#latest = heard;
-    if (!this.#isDirty() || nowMs < this.#nextMs) {
+    if (!this.#isDirty()) {
       return;
     }
-    this.#turnMs ??= this.#files.nextTurnMs(nowMs);
-    if (nowMs >= this.#turnMs) {
+    const dueMs =
+      nowMs < this.#nextMs ? this.#nextMs : (this.#turnMs ??= this.#files.nextTurnMs(nowMs));
+    if (nowMs >= dueMs) {
       this.#turnMs = null;
       this.#nextMs = nowMs + (heard.own === undefined ? INTERVAL_MS : OWN_INTERVAL_MS);
       this.#write();
+    } else if (heard.own !== undefined) {
+      // A group that becomes quiescent makes its next call seconds later.
+      this.#timer ??= setTimeout(() => {
+        this.#timer = undefined;
+        this.keep(this.#latest);
+      }, dueMs - nowMs).unref();
     }
   }
 
   async close(): Promise<void> {
+    clearTimeout(this.#timer);
     if (this.#isDirty()) {
       this.#write();
     }
