@@ -68,9 +68,12 @@ export async function applyStaged(
     await fileSystem.remove(file);
     return "the node was interrupted before it changed anything; run dt cluster recover again if the majority is still lost";
   }
-  const plan = await planPart(dataDir, staged, { ...options, start }).catch((error: unknown) =>
-    // The part belongs to the process that has the directory.
-    errorCodeOf(error) === "DT_LOG_IN_USE" ? Promise.reject(error) : messageOf(error),
+  // `NodeOptions.recovery` also has `restart`, which `planRecovery` would report as unknown.
+  const { kinds, queue, offlineStore } = options;
+  const plan = await planPart(dataDir, staged, { kinds, queue, offlineStore, start }).catch(
+    (error: unknown) =>
+      // The part belongs to the process that has the directory.
+      errorCodeOf(error) === "DT_LOG_IN_USE" ? Promise.reject(error) : messageOf(error),
   );
   if (typeof plan !== "string") {
     await fileSystem.rename(file, started);
