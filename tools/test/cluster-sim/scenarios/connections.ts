@@ -8,7 +8,13 @@ import { lookup } from "../../../src/cluster-sim/node/names.ts";
 import { addNode, install, removeNode } from "../../../src/cluster-sim/operator/nodes.ts";
 import type { World } from "../../../src/cluster-sim/runtime/world.ts";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { inProcess, scripted, ScriptedCluster, type ScriptedNode } from "../scripted-cluster.ts";
+import {
+  inProcess,
+  scripted,
+  ScriptedCluster,
+  until,
+  type ScriptedNode,
+} from "../scripted-cluster.ts";
 
 const DEAD = { delayMs: 10_000, error: "EAI_AGAIN" };
 
@@ -45,6 +51,27 @@ async function operateAtDistance(world: World, hasPods: boolean): Promise<void> 
 }
 
 export const SCENARIOS: Scenarios = {
+  "a client finds the leader while its calls expire faster than a round trip": scripted(
+    async (cluster) => {
+      cluster.world.network.impair(() => true, { delayMs: 10 });
+      const kv = await connect(cluster.endpoints, { timeoutMs: 500 });
+      await Promise.all(cluster.nodes.map((node) => node.kill()));
+      let [served, slowestMs] = [0, 0];
+      const load = setInterval(() => {
+        const startMs = performance.now();
+        kv.get("key").then(
+          () => served++,
+          () => (slowestMs = Math.max(slowestMs, performance.now() - startMs)),
+        );
+      }, 5);
+      await sleep(1000);
+      await Promise.all(cluster.nodes.map((node) => node.start()));
+      await until("a response", () => served > 0, 10_000);
+      clearInterval(load);
+      assert.ok(slowestMs > 0 && slowestMs < 600, `a call failed after ${slowestMs} ms`);
+    },
+  ),
+
   "distant nodes with logins form a cluster, and a distant operator runs it": (world) =>
     operateAtDistance(world, false),
 

@@ -139,7 +139,9 @@ export class LeaderSearch {
   #askAll(route: GroupRoute, startMs: number): Promise<Findings> {
     this.#events.onRound();
     const links = this.#events.links();
-    const timeoutMs = Math.max(1, Math.min(PROBE_TIMEOUT_MS, msToDeadline(route)));
+    const endMs = performance.now() + PROBE_TIMEOUT_MS;
+    const timeoutMs = (): number =>
+      Math.max(1, Math.min(endMs - performance.now(), msToDeadline(route)));
     return new Promise((resolve) => {
       const named: Endpoint[] = [];
       const members: Link[] = [];
@@ -147,16 +149,30 @@ export class LeaderSearch {
       let without = 0;
       let connectError: RpcError | undefined;
       let isOver = false;
+      const noteError = (): void => {
+        const isConnected = links.some(({ client }) => client.connection !== null);
+        route.connectError = isConnected ? undefined : (connectError ?? route.connectError);
+      };
       const end = (leader: Link | null): void => {
         isOver = true;
         clearTimeout(timer);
         this.#stops.delete(stop);
-        const isConnected = links.some(({ client }) => client.connection !== null);
-        route.connectError = isConnected ? undefined : (connectError ?? route.connectError);
+        noteError();
         resolve({ leader, members, named, isNowhere: without === links.length });
       };
       const stop = (): void => end(null);
-      const timer = setTimeout(stop, timeoutMs);
+      // Under load, calls expire more often than a query takes. The round must outlast them, or it never finds the leader.
+      const onTimer = (): void => {
+        const nowMs = performance.now();
+        if (nowMs >= endMs || ![...route.waiting].some(({ deadlineMs }) => deadlineMs > nowMs)) {
+          return stop();
+        }
+        noteError();
+        this.#expire(route);
+        this.#events.onMembers(route, members);
+        timer = isOver ? timer : setTimeout(onTimer, timeoutMs());
+      };
+      let timer = setTimeout(onTimer, timeoutMs());
       this.#stops.add(stop);
       // The others can elect a leader while the round waits for a failed node.
       const askAgain = async (link: Link): Promise<void> => {
