@@ -44,7 +44,14 @@ export async function checkDuringFault(
     groups.every((group) => group.subject !== subject || due.includes(group));
   await world.sleep(ONSET_MS);
   const problems = await Promise.all([
-    stalledActivities(app, isDue),
+    stalledActivities(app, isDue).then((names) => {
+      const cutOff = subjectsWithoutPermissions(cluster, victims);
+      const isExcused = (name: string): boolean =>
+        app.activities.some(
+          (each) => each.name === name && each.needs.some((need) => cutOff.includes(need)),
+        );
+      return names.filter((name) => !isExcused(name));
+    }),
     world.waitFor(SERVE_MS, () =>
       groupsOn(cluster.machines)
         .filter(
@@ -64,6 +71,26 @@ export async function checkDuringFault(
   if ("kafka" in cluster.layout.settings) {
     await checkBrokers(cluster, groups[0]);
   }
+}
+
+/**
+ * A victim can keep leading the config group although it reaches no other replica of some group. Those replicas then miss changes
+ * of the permissions, and reject requests as docs/operations/security.md describes.
+ */
+function subjectsWithoutPermissions(cluster: Cluster, victims: readonly Machine[]): string[] {
+  const [{ leader, replicas }, ...others] = groupsOn(cluster.machines);
+  if (!cluster.layout.isSecured || leader === undefined || !victims.includes(leader.machine)) {
+    return [];
+  }
+  const current = replicas.filter(
+    ({ machine, appliedIndex }) =>
+      !victims.includes(machine) && appliedIndex >= leader.appliedIndex - 1,
+  );
+  return current.length === 0
+    ? []
+    : others
+        .filter(({ voters }) => !current.some(({ nodeId }) => voters.includes(nodeId)))
+        .map(({ subject }) => subject);
 }
 
 /** A node that names only itself keeps its Kafka clients, so it must be a majority alone. */
