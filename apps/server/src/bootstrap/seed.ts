@@ -1,6 +1,7 @@
 import type { LookupAddress } from "node:dns";
 import { addAbortListener } from "node:events";
 import { isIP, type LookupFunction } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { HostPort } from "@dt/cluster";
 import type { RpcClient } from "@dt/rpc";
 import { createLookup } from "@dt/rpc/internal";
@@ -8,8 +9,9 @@ import type { ServerConfig } from "../config/server-config.ts";
 
 /** A load balancer or a name server picks a random node each time. These tries miss one of four with a probability of 1 in a million. */
 const TRIES = 48;
-/** A slow name counts as constant once this many lookups have had the same result. */
+/** A slow name counts as complete once this many lookups have each listed all known addresses. */
 const CONSTANT_LOOKUPS = 4;
+const RETRY_MS = 100;
 export const SEED_MS = 5000;
 
 interface SeedResult {
@@ -52,13 +54,17 @@ export async function askSeed(
   for (let lookups = 1, varies = false; lookups <= tries && !found.hasLaterNode; lookups++) {
     const addresses = (await addressesOf(seed.host, signal).catch(onError)) ?? [];
     for (const each of addresses.filter(({ address }) => !asked.has(address))) {
-      varies = lookups > 1;
       const length = Math.ceil(tries / addresses.length);
       asked.set(each.address, Promise.all(Array.from({ length }, () => ask(each).catch(onError))));
     }
-    const isConstant = !varies && lookups >= CONSTANT_LOOKUPS && performance.now() >= endMs;
-    if (asked.size === 0 || isConstant) {
+    // A name server that omits a known address may also omit unknown ones.
+    varies ||= addresses.length > 0 && addresses.length < asked.size;
+    const isComplete = asked.size === 0 || (!varies && lookups >= CONSTANT_LOOKUPS);
+    if (isComplete && performance.now() >= endMs) {
       break;
+    }
+    if (addresses.length === 0 && lookups < tries) {
+      await sleep(RETRY_MS, null, { signal });
     }
   }
   await Promise.all(asked.values());

@@ -144,6 +144,24 @@ export const SCENARIOS: Scenarios = {
     await settle(cluster);
   },
 
+  async "an only initial member repeats a failed lookup of the seed"(world) {
+    const cluster = await startCluster(world, { hasPods: true, nodes: 1 });
+    const [first, ...later] = [...cluster.machines, cluster.addMachine(), cluster.addMachine()];
+    assert.ok(first);
+    later.forEach((pod) => cluster.start(pod));
+    await settle(cluster);
+    await first.stop();
+    first.disk = new Disk(world);
+    const { balancers } = world.network;
+    const known = new Map(balancers);
+    balancers.clear();
+    cluster.start(first);
+    await world.sleep(2000);
+    known.forEach((hosts, name) => balancers.set(name, hosts));
+    await settle(cluster);
+    assert.equal(first.nodeId, 4);
+  },
+
   async "a later pod joins after it has seen all initial members without data"(world) {
     const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true });
     const pods = Array.from({ length: 4 }, () => cluster.addMachine());
