@@ -6,3 +6,5 @@ export const CREATION_TERM_LEVEL = 6;
 export const ABANDON_LEVEL = 6;
 /** From this feature level, every node can list and revoke a grant on a byte prefix. */
 export const BYTE_PREFIX_LEVEL = 6;
+/** Below this level, a leader may ignore the `only` of a membership change, so a repeated change could undo another one. */
+export const PARTIAL_CHANGE_LEVEL = 6;

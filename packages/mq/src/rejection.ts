@@ -103,8 +103,8 @@ const REJECTIONS = {
    */
   DT_MQ_NO_SPACE: [Status.denied, "a replica of the partition is low on disk space"],
   /**
-   * The offset is beyond the end of the partition.
-   * Remedy: Check `dt mq topic describe`.
+   * The offset is past the partition's end.
+   * Remedy: After a recovery, restart the loop. Otherwise check `dt mq topic describe`.
    */
   DT_MQ_OFFSET_AHEAD: [Status.denied, "the offset is past the end of the partition"],
   /**

@@ -3,6 +3,7 @@ import { warnOfUnknown } from "@dt/codec/internal";
 import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
 import { errorCode } from "../error-code.ts";
 import { ServerError } from "../errors.ts";
+import { PARTIAL_CHANGE_LEVEL } from "../feature-levels.ts";
 import { ADMIN_TIMEOUT_MS, GroupAdmin, type AdminOptions } from "../metadata/group-admin.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { problemOfReplicas } from "../metadata/wanted-replicas.ts";
@@ -503,8 +504,21 @@ export class ClusterAdmin {
   }
 
   /** Other nodes may have joined or left since the status from which `target` was derived. */
-  #changeNodes(target: MemberTarget, only: readonly number[]): Promise<void> {
-    return this.#cluster.changeMembers(target, { only, timeoutMs: this.#timeoutMs });
+  async #changeNodes(target: MemberTarget, only: readonly number[]): Promise<void> {
+    const startMs = performance.now();
+    for (let timeoutMs = this.#timeoutMs; ;) {
+      try {
+        return await this.#cluster.changeMembers(target, { only, timeoutMs });
+      } catch (error) {
+        // Another change can start between two steps, for example when the leader finishes a recovery.
+        timeoutMs = Math.floor(this.#timeoutMs - (performance.now() - startMs));
+        const mayRetry =
+          errorCode(error) === "DT_RAFT_CHANGE_PENDING" && timeoutMs > this.#timeoutMs / 2;
+        if (!mayRetry || (await this.#cluster.status()).level < PARTIAL_CHANGE_LEVEL) {
+          throw error;
+        }
+      }
+    }
   }
 
   /** Changes the members of a group and keeps its wanted replica count. */
