@@ -116,7 +116,7 @@ export const MUTATIONS: readonly Mutation[] = [
     id: "returning-pods-found-an-empty-cluster",
     patches: [
       { file: "server/bootstrap/node-identity.js", find: "former !== null", replace: "false" },
-      { file: "server/bootstrap/discovery.js", find: "seed === undefined", replace: "true" },
+      { file: "server/bootstrap/seed.js", find: "seed === undefined", replace: "true" },
     ],
     failure: /^convergence: .* lead separate clusters/u,
     focus: ["pods", "keys", "recover"],
