@@ -11,6 +11,8 @@ import type { ServerConfig } from "../config/server-config.ts";
 const TRIES = 48;
 /** A slow name counts as complete once this many lookups have each listed all known addresses. */
 const CONSTANT_LOOKUPS = 4;
+/** A lookup that times out can use up `SEED_MS` alone. */
+const FAILED_LOOKUPS = 2;
 const RETRY_MS = 100;
 export const SEED_MS = 5000;
 
@@ -59,7 +61,8 @@ export async function askSeed(
     }
     // A name server that omits a known address may also omit unknown ones.
     varies ||= addresses.length > 0 && addresses.length < asked.size;
-    const isComplete = asked.size === 0 || (!varies && lookups >= CONSTANT_LOOKUPS);
+    const isComplete =
+      asked.size === 0 ? lookups >= FAILED_LOOKUPS : !varies && lookups >= CONSTANT_LOOKUPS;
     if (isComplete && performance.now() >= endMs) {
       break;
     }

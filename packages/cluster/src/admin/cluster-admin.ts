@@ -511,10 +511,17 @@ export class ClusterAdmin {
         return await this.#cluster.changeMembers(target, { only, timeoutMs });
       } catch (error) {
         // Another change can start between two steps, for example when the leader finishes a recovery.
-        timeoutMs = Math.floor(this.#timeoutMs - (performance.now() - startMs));
-        const mayRetry =
-          errorCode(error) === "DT_RAFT_CHANGE_PENDING" && timeoutMs > this.#timeoutMs / 2;
-        if (!mayRetry || (await this.#cluster.status()).level < PARTIAL_CHANGE_LEVEL) {
+        const leftMs = (): number => Math.floor(this.#timeoutMs - (performance.now() - startMs));
+        const isPending =
+          errorCode(error) === "DT_RAFT_CHANGE_PENDING" && leftMs() > this.#timeoutMs / 2;
+        // If the query fails, the caller gets the error of the change.
+        const status = isPending
+          ? await this.#cluster
+              .status({ timeoutMs: Math.min(RESPONSE_MS, Math.ceil(leftMs() / 2)) })
+              .catch(() => null)
+          : null;
+        timeoutMs = Math.max(1, leftMs());
+        if ((status?.level ?? 0) < PARTIAL_CHANGE_LEVEL) {
           throw error;
         }
       }
