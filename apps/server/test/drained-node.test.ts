@@ -15,6 +15,10 @@ test("the leaders of a drained node are spread over the other nodes", async () =
   const begun = await admin.until(({ groups }) => groups.every(({ leaderId }) => leaderId > 0));
   const elsewhere = begun.groups.filter(({ leaderId }) => leaderId !== 1);
   await Promise.all(elsewhere.map(({ groupId }) => admin.transfer(groupId, 1)));
+  // A drain chooses only among the followers that have the whole log.
+  await admin.until(({ groups }) =>
+    groups.every(({ leaderId, outlook }) => leaderId === 1 && outlook.lag === 0),
+  );
   const drained = await admin.drain(1);
   const leads = drained.nodes.map((node) => node.leads);
   expect(leads[0]).toBe(0);

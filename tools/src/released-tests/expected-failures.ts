@@ -475,4 +475,11 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     kind: "timing",
     reason: "it resends a batch after an unknown outcome, and allows no duplicate",
   },
+  {
+    releases: ["715ebb5a"],
+    file: "apps/server/test/drained-node.test.ts",
+    tests: ["the leaders of a drained node are spread over the other nodes"],
+    kind: "timing",
+    reason: "it assumes that both followers have caught up right after a transfer",
+  },
 ];
