@@ -195,7 +195,7 @@ export const SECTIONS = {
       .describe("Start without members, listen on `listen`, and wait for `dt cluster add`."),
     seed: address.describe(
       "With `node.id: auto`: a `{ host, port }` that reaches all nodes, ready or not, such as a load balancer or DNS name. A node without data " +
-        "joins any cluster there instead of creating one. It waits while the seed is unreachable, unless it is the only " +
+        "joins its cluster there instead of creating one. It waits while the seed is unreachable, unless it is the only " +
         "initial member or the TLS handshake fails. With any `node.id`, a node looks for its cluster there after all addresses have " +
         "changed. The variable `DT_CLUSTER_SEED=HOST:PORT` overrides it.",
     ),
