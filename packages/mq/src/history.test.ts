@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { offsetsFrom } from "./history.ts";
+import { offsetsFrom, withUncommitted } from "./history.ts";
 
 const HISTORIES = [
   { term: 100, offset: 2, timestampMs: 0 },
@@ -14,5 +14,17 @@ test.each([
   ["a lost topic", "8.300", []],
 ])("keeps only the surviving offsets of %s", (_, name, kept) => {
   const current = offsetsFrom(name, 7, HISTORIES);
+  expect([0, 1, 2, 3, 4].filter((offset) => current(offset) === offset)).toEqual(kept);
+});
+
+test.each([
+  ["7.0", false, [0, 1]],
+  ["7.0", true, [0]],
+  ["7.100", false, [0, 1, 2, 3]],
+  ["7.100", true, [0, 1, 2]],
+  ["7.300", true, [0, 1, 2, 3, 4]],
+])("only a strict check loses the uncommitted offsets of %s (%s)", (name, isStrict, kept) => {
+  const histories = withUncommitted(withUncommitted(HISTORIES, 1), 3);
+  const current = offsetsFrom(name, 7, histories, isStrict);
   expect([0, 1, 2, 3, 4].filter((offset) => current(offset) === offset)).toEqual(kept);
 });

@@ -60,15 +60,20 @@ export function isHistoryName(name: unknown): name is string {
 
 export const HISTORY_NAME: Rule = is.optional(is.matching("the history of a job", isHistoryName));
 
-/** Returns a function that replaces the offsets of the named history's lost messages with one that no message has. */
+/**
+ * Returns a function that replaces the offsets of the named history's lost messages with one that no message has.
+ * With `isStrict`, the messages of `withUncommitted` count as lost too.
+ */
 export function offsetsFrom(
   name: string,
   groupId: number,
   histories: Histories,
+  isStrict: boolean = false,
 ): (offset: number) => number {
   const [ownGroupId, historyTerm = 0] = name.split(".").map(Number);
+  const starts = histories.filter(({ term }, at) => isStrict || histories[at + 1]?.term !== term);
   return (offset) =>
-    ownGroupId !== groupId || isLost(histories, historyTerm, offset) ? NO_OFFSET : offset;
+    ownGroupId !== groupId || isLost(starts, historyTerm, offset) ? NO_OFFSET : offset;
 }
 
 /** The parent key in the cluster metadata: `mq/histories/<group id>`. */

@@ -45,7 +45,8 @@ async function start() {
     await applyRecovery(await planRecovery(join(directory, "1"), options));
     return open(1);
   };
-  return { members, survivor, others, open, recover, mq, queue, groupId, seen, kept };
+  const strict = mq.topic<number>("t").queue("q", { strictHandles: true });
+  return { members, survivor, others, open, recover, strict, queue, groupId, seen, kept };
 }
 
 test("a recovery moves a running consumer back and ends the handles of lost jobs", async () => {
@@ -65,9 +66,10 @@ test.for([
   ["directly", false],
   ["after a restart without a majority", true],
 ] as const)(
-  "a former leader that is recovered %s does not pass an uncommitted job off as a lost one",
+  "a former leader that is recovered %s delivers its uncommitted job, which no strict handle names",
   async ([, restarts]) => {
-    const { members, survivor, others, open, recover, queue, groupId, seen, kept } = await start();
+    const { members, survivor, others, open, recover, strict, queue, groupId, seen, kept } =
+      await start();
     const partition = survivor.raft.group(groupId)!;
     const leader = others.map(({ raft }) => raft.group(groupId)).find((each) => each?.isLeader);
     await leader?.transferLeadership(1);
@@ -92,9 +94,12 @@ test.for([
       await node.close();
     }
     await recover();
-    expect(await queue.get(lost)).toBeNull();
-    expect(await queue.get({ partition: 0, offset: lost.offset })).toMatchObject({ value: 3 });
-    expect(await queue.get(kept)).toMatchObject({ value: 1 });
+    expect(await strict.get(lost)).toBeNull();
+    await expect(strict.result(lost)).rejects.toMatchObject({ code: "DT_MQ_JOB_GONE" });
+    expect(await strict.get({ partition: 0, offset: lost.offset })).toMatchObject({ value: 3 });
+    expect(await strict.get(kept)).toMatchObject({ value: 1 });
+    // The surviving job has an equal handle if its sender received a response.
+    expect(await queue.get(lost)).toMatchObject({ value: 3 });
     await queue.send(5);
     await expect.poll(() => seen).toEqual(["1", "2", "4", "3", "5"]);
   },

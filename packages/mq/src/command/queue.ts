@@ -199,6 +199,8 @@ export type QueueReply<Op extends QueueOp> = QueueOperations[Op][1];
 /** `history` is the `JobRef.history` of the request's offsets. Earlier versions ignore it. */
 export type QueueFields<Op extends QueueOp> = QueueOperations[Op][0] & {
   readonly history?: string | undefined;
+  /** See `QueueOptions.strictHandles`. */
+  readonly isStrict?: boolean;
 };
 export type QueueRequest<Ops extends QueueOp = QueueOp> = {
   [Op in Ops]: { readonly op: Op; readonly queue: string } & QueueFields<Op>;

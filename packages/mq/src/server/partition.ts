@@ -115,7 +115,7 @@ export class Partition {
       this.state.tailAfterIndex = 0;
       return this.#lead(term);
     }
-    // Until the tail is recorded, the histories could let a consumer skip, or a job handle name another job.
+    // Until the tail is recorded, the histories could let a consumer skip, or a strict handle name another job.
     void recordUncommittedTail(this.#group, this.state, term)
       .catch((error: unknown) => this.#electedTerm === term && this.#hooks.onError?.(error))
       .then(() => this.#electedTerm === term && this.#lead(term));

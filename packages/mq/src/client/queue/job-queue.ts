@@ -51,6 +51,11 @@ import type { ResultPolls } from "./result-polls.ts";
 export interface QueueOptions {
   /** The topic with the queue's dead jobs. Default: the one that its workers use. */
   readonly deadLetterTopic?: string | undefined;
+  /**
+   * After a recovery, all earlier handles past the survivor's commit index count as lost, even if their jobs survive and run.
+   * Otherwise a lost job's handle can name a surviving job. Ignored below feature level 6. Default false.
+   */
+  readonly strictHandles?: boolean | undefined;
 }
 
 /** The settings of a queue and its unfinished jobs by state. A delayed job counts as waiting until a worker's request has passed it. */
@@ -143,15 +148,16 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     this.topic = topic;
     this.name = queue;
     this.#parts = parts;
-    this.#calls = parts.calls;
-    this.#history = new JobHistory(parts.calls, (partition, job) => this.#toInfo(partition, job));
     this.#complete = complete;
-    this.#deadLetterTopic = resolveOptions(
+    const { deadLetterTopic, strictHandles } = resolveOptions(
       options,
-      { deadLetterTopic: null as string | null },
-      { deadLetterTopic: is.string },
+      { deadLetterTopic: null as string | null, strictHandles: false },
+      { deadLetterTopic: is.string, strictHandles: is.boolean },
       { queue, topics: [topic] },
-    ).deadLetterTopic;
+    );
+    this.#deadLetterTopic = deadLetterTopic;
+    this.#calls = strictHandles ? parts.calls.toStrict() : parts.calls;
+    this.#history = new JobHistory(this.#calls, (partition, job) => this.#toInfo(partition, job));
   }
 
   /** Returns the queue's settings and its numbers of jobs. */
@@ -467,7 +473,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     const { partition, offset } = job.deadLetter ?? job;
     const topic = job.deadLetter === undefined ? this.topic : deadLetterTopic;
     const { groupId, histories } = await this.#parts.deadLetters.historiesOf(topic, partition);
-    return offsetsFrom(history, groupId, histories)(offset) !== offset;
+    return offsetsFrom(history, groupId, histories, this.#calls.isStrict)(offset) !== offset;
   }
 
   async #find(job: JobRef): Promise<AnyJobInfo | null> {

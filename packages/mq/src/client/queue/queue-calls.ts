@@ -94,14 +94,27 @@ export async function changeAll(
 export class QueueCalls {
   readonly topic: string;
   readonly queue: string;
+  /** See `QueueOptions.strictHandles`. */
+  readonly isStrict: boolean;
   readonly #channel: MqChannel;
   readonly #topics: TopicCache;
 
-  constructor(channel: MqChannel, topics: TopicCache, topic: string, queue: string) {
+  constructor(
+    channel: MqChannel,
+    topics: TopicCache,
+    topic: string,
+    queue: string,
+    isStrict: boolean = false,
+  ) {
     this.topic = topic;
     this.queue = queue;
+    this.isStrict = isStrict;
     this.#channel = channel;
     this.#topics = topics;
+  }
+
+  toStrict(): QueueCalls {
+    return new QueueCalls(this.#channel, this.#topics, this.topic, this.queue, true);
   }
 
   get isClosed(): boolean {
@@ -131,7 +144,7 @@ export class QueueCalls {
     options: ChannelCallOptions = JOB_CALL,
     decode: Decode<QueueReply<Op>> = decodeJson,
   ): Promise<QueueReply<Op>> {
-    const request = { ...fields, op, queue: this.queue };
+    const request = { ...fields, op, queue: this.queue, ...(this.isStrict && { isStrict: true }) };
     const atLevel = callAtLevel(levelOf(request as QueueRequest), options);
     return this.#channel.call(OPERATIONS[op][0], groupId, encodeJson, request, decode, atLevel);
   }

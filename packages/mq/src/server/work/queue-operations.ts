@@ -136,10 +136,15 @@ export class QueueOperations {
       : wanted;
   }
 
-  #offsetsOf({ history }: QueueRequest): (offset: number) => number {
+  #offsetsOf({ history, isStrict }: QueueRequest): (offset: number) => number {
     return history === undefined
       ? (offset) => offset
-      : offsetsFrom(history, this.#group.groupId, this.#partition.state.histories);
+      : offsetsFrom(
+          history,
+          this.#group.groupId,
+          this.#partition.state.histories,
+          isStrict === true,
+        );
   }
 
   #replyJobs(request: IncomingRequest, { jobs, nextOffset }: JobList): void {
