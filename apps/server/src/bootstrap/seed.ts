@@ -18,7 +18,7 @@ export const SEED_MS = 5000;
 
 interface SeedResult {
   readonly hasLaterNode: boolean;
-  /** Empty unless no connection has succeeded. */
+  /** Empty unless the lookups have failed, or no connection has succeeded. */
   readonly errors: readonly unknown[];
 }
 
@@ -52,27 +52,57 @@ export async function askSeed(
   const onError = (error: unknown): void => void found.errors.push(error);
   const tries = isThorough ? TRIES : 1;
   const asked = new Map<string, Promise<unknown>>();
-  const endMs = performance.now() + SEED_MS;
-  for (let lookups = 1, varies = false; lookups <= tries && !found.hasLaterNode; lookups++) {
-    const addresses = (await addressesOf(seed.host, signal).catch(onError)) ?? [];
+  const failures: unknown[] = [];
+  for (
+    let lookups = 1, varies = false, spentMs = 0;
+    lookups <= tries && !found.hasLaterNode;
+    lookups++
+  ) {
+    const answer = await lookUp(seed.host, tries, signal).catch(
+      (error: unknown) => void failures.push(error),
+    );
+    if (answer === undefined) {
+      break;
+    }
+    const { addresses, durationMs } = answer;
     for (const each of addresses.filter(({ address }) => !asked.has(address))) {
       const length = Math.ceil(tries / addresses.length);
       asked.set(each.address, Promise.all(Array.from({ length }, () => ask(each).catch(onError))));
     }
     // A name server that omits a known address may also omit unknown ones.
-    varies ||= addresses.length > 0 && addresses.length < asked.size;
-    const isComplete =
-      asked.size === 0 ? lookups >= FAILED_LOOKUPS : !varies && lookups >= CONSTANT_LOOKUPS;
-    if (isComplete && performance.now() >= endMs) {
+    varies ||= addresses.length < asked.size;
+    spentMs += durationMs;
+    if (!varies && lookups >= CONSTANT_LOOKUPS && spentMs >= SEED_MS) {
       break;
-    }
-    if (addresses.length === 0 && lookups < tries) {
-      await sleep(RETRY_MS, null, { signal });
     }
   }
   await Promise.all(asked.values());
   signal.throwIfAborted();
-  return { hasLaterNode: found.hasLaterNode, errors: found.isReached ? [] : found.errors };
+  const errors = [...failures, ...(found.isReached ? [] : found.errors)];
+  return { hasLaterNode: found.hasLaterNode, errors };
+}
+
+/** Repeats a lookup that fails. `durationMs` is that of the successful one. */
+async function lookUp(
+  host: string,
+  tries: number,
+  signal: AbortSignal,
+): Promise<{ addresses: LookupAddress[]; durationMs: number }> {
+  const endMs = performance.now() + SEED_MS;
+  for (let lookups = 1; ; lookups++) {
+    const startMs = performance.now();
+    try {
+      return {
+        addresses: await addressesOf(host, signal),
+        durationMs: performance.now() - startMs,
+      };
+    } catch (error) {
+      if (lookups >= tries || (lookups >= FAILED_LOOKUPS && performance.now() >= endMs)) {
+        throw error;
+      }
+    }
+    await sleep(RETRY_MS, null, { signal });
+  }
 }
 
 /** Waits as long as the resolver does, and never returns an earlier result. */

@@ -75,6 +75,28 @@ async function interruptBootstrap(world: World, count: number, isSecured: boolea
   return { cluster, pods, repower };
 }
 
+/** The seed's lookups of the first two seconds fail after `delayMs`. */
+async function rejoinAfterFailedLookup(world: World, delayMs: number) {
+  const cluster = await startCluster(world, { hasPods: true, nodes: 1 });
+  const [first, ...later] = [...cluster.machines, cluster.addMachine(), cluster.addMachine()];
+  assert.ok(first);
+  later.forEach((pod) => cluster.start(pod));
+  await settle(cluster);
+  await first.stop();
+  first.disk = new Disk(world);
+  const unknown = cluster.addMachine();
+  cluster.retire([unknown]);
+  unknown.lookup = { delayMs, error: "EAI_AGAIN" };
+  const { balancers } = world.network;
+  const known = new Map(balancers);
+  known.forEach((_, name) => balancers.set(name, () => [unknown]));
+  cluster.start(first);
+  await world.sleep(2000);
+  known.forEach((hosts, name) => balancers.set(name, hosts));
+  await settle(cluster);
+  assert.equal(first.nodeId, 4);
+}
+
 export const SCENARIOS: Scenarios = {
   async "a cluster forms after a power loss when one pod has bootstrapped"(world) {
     const { cluster, pods, repower } = await interruptBootstrap(world, 1, true);
@@ -145,21 +167,11 @@ export const SCENARIOS: Scenarios = {
   },
 
   async "an only initial member repeats a failed lookup of the seed"(world) {
-    const cluster = await startCluster(world, { hasPods: true, nodes: 1 });
-    const [first, ...later] = [...cluster.machines, cluster.addMachine(), cluster.addMachine()];
-    assert.ok(first);
-    later.forEach((pod) => cluster.start(pod));
-    await settle(cluster);
-    await first.stop();
-    first.disk = new Disk(world);
-    const { balancers } = world.network;
-    const known = new Map(balancers);
-    balancers.clear();
-    cluster.start(first);
-    await world.sleep(2000);
-    known.forEach((hosts, name) => balancers.set(name, hosts));
-    await settle(cluster);
-    assert.equal(first.nodeId, 4);
+    await rejoinAfterFailedLookup(world, 0);
+  },
+
+  async "an only initial member repeats a lookup of the seed that has timed out"(world) {
+    await rejoinAfterFailedLookup(world, 10_000);
   },
 
   async "a later pod joins after it has seen all initial members without data"(world) {
