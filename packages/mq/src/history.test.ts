@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { offsetsFrom, withUncommitted } from "./history.ts";
+import { endOfHistory, offsetsFrom, withoutUncommitted, withUncommitted } from "./history.ts";
 
 const HISTORIES = [
   { term: 100, offset: 2, timestampMs: 0 },
@@ -24,7 +24,17 @@ test.each([
   ["7.100", true, [0, 1, 2]],
   ["7.300", true, [0, 1, 2, 3, 4]],
 ])("only a strict check loses the uncommitted offsets of %s (%s)", (name, isStrict, kept) => {
-  const histories = withUncommitted(withUncommitted(HISTORIES, 1), 3);
+  const histories = withUncommitted(
+    withUncommitted(HISTORIES.slice(0, 1), 1).concat(HISTORIES.slice(1)),
+    3,
+  );
   const current = offsetsFrom(name, 7, histories, isStrict);
   expect([0, 1, 2, 3, 4].filter((offset) => current(offset) === offset)).toEqual(kept);
+});
+
+test("a commit index before the previous recovery shortens both earlier histories", () => {
+  const histories = withUncommitted(HISTORIES, 1);
+  expect([0, 100, 300].map((term) => endOfHistory(histories, term))).toEqual([1, 2, Infinity]);
+  expect(withUncommitted(histories, 1)).toBe(histories);
+  expect(withoutUncommitted(histories)).toEqual(HISTORIES);
 });

@@ -34,10 +34,22 @@ export function endOfHistory(histories: Histories, historyTerm: number): number 
  * have stored other messages there, so earlier histories end at `offset`. The second element of that term keeps its first new message.
  */
 export function withUncommitted(histories: Histories, offset: number): Histories {
-  const at = histories.findIndex((history) => history.offset > offset);
-  const next = histories[at];
-  return next === undefined ? histories : histories.toSpliced(at, 0, { ...next, offset });
+  const all = histories.flatMap((history, at) => {
+    const previous = histories[at - 1];
+    const end = Math.max(offset, previous?.offset ?? 0);
+    const isLowered = previous?.term !== history.term && end < history.offset;
+    return isLowered ? [{ ...history, offset: end }, history] : [history];
+  });
+  return all.length === histories.length ? histories : all;
 }
+
+/** Undoes `withUncommitted`, for readers that must not repeat a surviving message and for handles that must keep working. */
+export function withoutUncommitted(histories: Histories): Histories {
+  return histories.filter(({ term }, at) => histories[at + 1]?.term !== term);
+}
+
+/** The optional byte of a `histories` request that asks for the elements of `withUncommitted` too. */
+export const WITH_UNCOMMITTED = 1;
 
 /**
  * Whether `offset` may have named another message in that history. This holds for every offset of an abandoned history that
@@ -71,7 +83,7 @@ export function offsetsFrom(
   isStrict: boolean = false,
 ): (offset: number) => number {
   const [ownGroupId, historyTerm = 0] = name.split(".").map(Number);
-  const starts = histories.filter(({ term }, at) => isStrict || histories[at + 1]?.term !== term);
+  const starts = isStrict ? histories : withoutUncommitted(histories);
   return (offset) =>
     ownGroupId !== groupId || isLost(starts, historyTerm, offset) ? NO_OFFSET : offset;
 }

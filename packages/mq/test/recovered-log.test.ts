@@ -5,7 +5,7 @@ import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { addBroker, offlineQueue } from "../src/broker/index.ts";
-import { connect } from "../src/index.ts";
+import { connect, type ConsumerOptions } from "../src/index.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -26,16 +26,21 @@ async function start() {
   const [survivor, ...others] = await Promise.all([open(1), open(2), open(3)]);
   const mq = await connect(members, { timeoutMs: TIMEOUT_MS });
   onTestFinished(() => mq.close());
+  await mq.createTopic("dead", { replicas: 3 });
   await mq.createTopic("t", { replicas: 3 });
   const queue = mq.topic<number>("t").queue("q");
-  const seen: string[] = [];
-  const consumer = mq.consumer("t", { onError() {}, from: "earliest" });
-  const run = (): Promise<void> =>
-    consumer
-      .run((message) => void seen.push(message.text()))
-      .catch((error) => (error.code === "DT_MQ_OFFSET_AHEAD" ? run() : undefined));
-  void run();
-  onTestFinished(() => consumer.close());
+  const follow = (options: ConsumerOptions) => {
+    const texts: string[] = [];
+    const consumer = mq.consumer("t", { onError() {}, from: "earliest", ...options });
+    const run = (): Promise<void> =>
+      consumer
+        .run((message) => void texts.push(message.text()))
+        .catch((error) => (error.code === "DT_MQ_OFFSET_AHEAD" ? run() : undefined));
+    void run();
+    onTestFinished(() => consumer.close());
+    return texts;
+  };
+  const seen = follow({});
   const kept = await queue.send(1);
   const { partitions, topics } = survivor.services;
   const groupId = await until(() => topics.find("t")?.groupIds[0]);
@@ -46,7 +51,7 @@ async function start() {
     return open(1);
   };
   const strict = mq.topic<number>("t").queue("q", { strictHandles: true });
-  return { members, survivor, others, open, recover, strict, queue, groupId, seen, kept };
+  return { members, survivor, others, open, recover, follow, strict, queue, groupId, seen, kept };
 }
 
 test("a recovery moves a running consumer back and ends the handles of lost jobs", async () => {
@@ -68,8 +73,9 @@ test.for([
 ] as const)(
   "a former leader that is recovered %s delivers its uncommitted job, which no strict handle names",
   async ([, restarts]) => {
-    const { members, survivor, others, open, recover, strict, queue, groupId, seen, kept } =
+    const { members, survivor, others, open, recover, follow, strict, queue, groupId, seen, kept } =
       await start();
+    const strictlySeen = follow({ strictPositions: true });
     const partition = survivor.raft.group(groupId)!;
     const leader = others.map(({ raft }) => raft.group(groupId)).find((each) => each?.isLeader);
     await leader?.transferLeadership(1);
@@ -86,7 +92,7 @@ test.for([
 
     const majority = await Promise.all([open(2), open(3)]);
     const lost = await queue.send(4);
-    await until(() => seen.length === 3);
+    await until(() => seen.length === 3 && strictlySeen.length === 3);
     await Promise.all(majority.map((node) => node.close()));
     if (restarts) {
       const node = await open(1);
@@ -101,6 +107,30 @@ test.for([
     // The surviving job has an equal handle if its sender received a response.
     expect(await queue.get(lost)).toMatchObject({ value: 3 });
     await queue.send(5);
-    await expect.poll(() => seen).toEqual(["1", "2", "4", "3", "5"]);
+    await expect.poll(() => strictlySeen).toEqual(["1", "2", "4", "3", "5"]);
+    // Without the option, a position never moves below the first new message.
+    await expect.poll(() => seen).toEqual(["1", "2", "4", "5"]);
   },
 );
+
+test("a strict queue does not apply the handle of a lost dead job to the job at its offset", async () => {
+  const { survivor, others, recover, strict, queue } = await start();
+  await survivor.close();
+  const { offset } = await queue.send(2);
+  const worker = queue.worker({ maxTries: 1, deadLetterTopic: "dead", onError() {} });
+  const running = worker.run(({ value }) => {
+    if (value === 2) {
+      throw new Error("rejected");
+    }
+  });
+  const dead = await until(async () => (await queue.list("dead")).jobs[0]);
+  await Promise.all([worker.close(), running]);
+  await expect(strict.result(dead)).rejects.toMatchObject({ code: "DT_MQ_JOB_FAILED" });
+  await Promise.all(others.map((node) => node.close()));
+  await recover();
+  const other = await queue.send(3);
+  expect(other.offset).toBe(offset);
+  expect(await strict.cancel(dead)).toBe(false);
+  await expect(strict.result(dead)).rejects.toMatchObject({ code: "DT_MQ_JOB_GONE" });
+  expect(await queue.get(other)).toMatchObject({ value: 3 });
+});

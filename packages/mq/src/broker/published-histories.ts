@@ -56,7 +56,7 @@ function decode(bytes: Buffer): Histories {
  */
 export function addHistoriesCommand(node: OpenNode, topics: Topics): void {
   const store = async (groupId: number): Promise<void> => {
-    const histories = await findHistories(node.client.raft, groupId);
+    const histories = await findHistories(node.client.raft, groupId, true);
     if (historyTermOf(histories) > historyTermOf(topics.histories().get(groupId) ?? [])) {
       const out = new ByteWriter();
       encodePut(out, { key: `${HISTORIES}/${groupId}`, value: JSON.stringify(histories) });

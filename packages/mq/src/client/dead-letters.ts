@@ -190,7 +190,10 @@ export class DeadLetters {
     if (groupId === undefined) {
       throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
     }
-    return { groupId, histories: (await findPermittedHistories(this.#channel, groupId)) ?? [] };
+    return {
+      groupId,
+      histories: (await findPermittedHistories(this.#channel, groupId, true)) ?? [],
+    };
   }
 
   /** Returns the offsets that were neither retried nor removed. */

@@ -27,6 +27,7 @@ import { hasUncommittedTail, recordUncommittedTail } from "./uncommitted-tail.ts
 import { PlaceholderQueue } from "./work/placeholder-queue.ts";
 import { WorkQueueHandler } from "./work/work-handler.ts";
 import { timeOf } from "../group-time.ts";
+import { WITH_UNCOMMITTED, withoutUncommitted } from "../history.ts";
 
 /** The interval between retention and compaction checks. */
 const RETENTION_MS = 10_000;
@@ -191,9 +192,7 @@ export class Partition {
       case MqCommand.describe:
         return this.#describe(request, end > start && body[start] === WITH_DISK);
       case MqCommand.histories:
-        return void this.confirm()
-          .then(() => request.reply(encodeJson, this.state.histories))
-          .catch((error: unknown) => failWith(request, error));
+        return this.#histories(request, end > start && body[start] === WITH_UNCOMMITTED);
       case MqCommand.compact:
         return isOffset(body, start, end)
           ? this.#compact(request, readUint64(body, start))
@@ -222,6 +221,15 @@ export class Partition {
   #excludesJobs(): boolean {
     const { compacted, queues } = this.state;
     return queues.all.size === 0 && (compacted.endOffset > 0 || isCompacted(this.#options()));
+  }
+
+  #histories(request: IncomingRequest, isStrict: boolean): void {
+    this.confirm()
+      .then(() => {
+        const { histories } = this.state;
+        request.reply(encodeJson, isStrict ? histories : withoutUncommitted(histories));
+      })
+      .catch((error: unknown) => failWith(request, error));
   }
 
   #describe(request: IncomingRequest, withDisk: boolean): void {

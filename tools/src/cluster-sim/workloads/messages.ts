@@ -19,6 +19,7 @@ export const messages: Workload = async (app, random) => {
   await app.spawn("consumer").run(async () => {
     const consumer = (await connect(cluster.endpoints, app.options(random))).consumer(TOPIC, {
       from: "earliest",
+      strictPositions: true,
       onError,
     });
     const activity = app.activity("consumer", TOPIC);

@@ -31,9 +31,12 @@ export interface ConsumerOptions {
    * remaining message. Default: none, so DT_MQ_OFFSET_TRIMMED ends the loop.
    */
   readonly onSkipped?: (skipped: SkippedMessages) => void;
+  /** After a recovery, repeats the messages past the survivor's commit index, as a group does. Ignored below feature level 6. Default false. */
+  readonly strictPositions?: boolean;
 }
 
 export interface ResolvedConsumerOptions extends SkipCallbacks {
+  readonly strictPositions: boolean;
   readonly from: SeekTarget | { readonly offset: number };
   /** Null means all partitions. */
   readonly partitions: readonly number[] | null;
@@ -48,6 +51,7 @@ const DEFAULTS: ResolvedConsumerOptions = {
   onError: warnOfOutage,
   onUnreadable: null,
   onSkipped: null,
+  strictPositions: false,
 };
 
 const RULES = {
@@ -57,6 +61,7 @@ const RULES = {
   onError: is.func,
   onUnreadable: is.nullable(is.func),
   onSkipped: is.nullable(is.func),
+  strictPositions: is.boolean,
 };
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */

@@ -62,6 +62,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
       skipsDeleted: this.#options.onSkipped !== null,
+      isStrict: this.#options.strictPositions,
       onGone: (position) => {
         this.#positions = this.#positions.filter((each) => each !== position);
         this.#fetcher.follow(this.#positions);

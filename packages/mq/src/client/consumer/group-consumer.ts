@@ -127,6 +127,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
       skipsDeleted: true,
+      isStrict: true,
       onGone: ({ topic, partition }) => this.#member.reopen(topic, partition),
     });
   }

@@ -278,7 +278,11 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       const checked = ++polls === 2 ? this.#checkOnce() : Promise.resolve();
       const wanted: Parameters<ResultPolls["poll"]>[2] = { ...positionOf(job), progress };
       const reply: ResultReply | null = await checked
-        .then(() => this.#parts.results.poll(this.#calls, groupId, wanted, signal))
+        .then(() =>
+          this.#isStrictlyDead(job)
+            ? this.#resultOfDead(job)
+            : this.#parts.results.poll(this.#calls, groupId, wanted, signal),
+        )
         .catch((error: unknown) => {
           signal?.throwIfAborted();
           if (!isOutage(error) || this.#calls.isClosed) {
@@ -332,6 +336,9 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   async cancel(job: JobRef | string): Promise<boolean> {
     checker.check({ job }, typeof job === "string" ? { job: JOB_ID } : REF);
     await this.#checkName(MqCommand.changeJobs);
+    if (typeof job !== "string" && this.#isStrictlyDead(job)) {
+      return false;
+    }
     const groupIds = (await partitionsOf(this.#calls, job)).map(([, groupId]) => groupId);
     return changeAll(MqCommand.changeJobs, groupIds, async (id, options) => {
       const { count } = await this.#calls.call(id, "cancel", nameOf(job), options);
@@ -462,6 +469,17 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     }
     checker.check({ job }, REF);
     return job;
+  }
+
+  /** A dead job's handle lacks the history of its own offset, which may name another job by now. */
+  #isStrictlyDead(job: JobRef): boolean {
+    return this.#calls.isStrict && job.deadLetter !== undefined;
+  }
+
+  async #resultOfDead(job: JobRef): Promise<ResultReply> {
+    const dead = await this.#find(job);
+    const result = dead && JSON.stringify({ error: dead.lastError });
+    return { isFinished: true, result, progress: null };
   }
 
   /** Whether a dead or failed job was lost with an earlier history. For other jobs, the leader checks that in each request. */

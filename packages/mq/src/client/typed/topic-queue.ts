@@ -52,7 +52,9 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     }));
     const { deadLetterTopic } = options;
     this.#topic = topic;
-    this.#sender = new QueueSender(parts.calls);
+    this.#sender = new QueueSender(
+      options.strictHandles === true ? parts.calls.toStrict() : parts.calls,
+    );
     this.#workerOptions = deadLetterTopic === undefined ? {} : { deadLetterTopic };
   }
 
