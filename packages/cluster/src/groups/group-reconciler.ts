@@ -266,7 +266,7 @@ export class GroupReconciler {
     await Promise.all(this.#work);
   }
 
-  /** `isNewest` means that the metadata is confirmed as current. Only then may a new replica start here. */
+  /** `isNewest` means that the metadata is confirmed as current. See `needsCurrentMetadata`. */
   #pass(isNewest: boolean, maxSteps: number = MAX_STEPS): void {
     if (this.#isClosed) {
       return;
@@ -298,7 +298,7 @@ export class GroupReconciler {
         this.#note(replica, step);
         if (replica.isPausing(revision)) {
           this.#later();
-        } else if (step.kind === "join" && !isNewest) {
+        } else if (!isNewest && needsCurrentMetadata(replica, step)) {
           mustConfirm = true;
         } else {
           this.#follow(replica, step, revision);
@@ -697,6 +697,16 @@ export class GroupReconciler {
       this.#timer.unref();
     }
   }
+}
+
+/** Outdated metadata must not start a replica, nor remove a witness that it does not know yet, because no witness can return. */
+function needsCurrentMetadata({ group, isLeading }: ReconciledGroup, step: Step): boolean {
+  if (!isLeading || (step.kind !== "run" && step.kind !== "leave")) {
+    return step.kind === "join";
+  }
+  const { witness, retiredWitness = 0 } = step.entry;
+  const { witnesses = [] } = group?.configuration ?? {};
+  return witness === undefined && witnesses.some((id) => id < retiredWitness);
 }
 
 /** The next replicas of a group. Returns the current replicas if only the witness has to change. */

@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { KvClient } from "@dt/kv";
-import type { RaftClient } from "@dt/raft";
+import { RaftAdmin, type RaftClient } from "@dt/raft";
 import { ClusterAdmin, riskOfAbsence, type GroupRow } from "@dt/server";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
 import {
   scripted,
   TIMEOUT_MS,
   until,
+  untilEqual,
   type ScriptedCluster,
   type ScriptedNode,
 } from "../scripted-cluster.ts";
@@ -159,4 +161,26 @@ export const SCENARIOS: Scenarios = {
       assert.partialDeepStrictEqual(await tree.get("degraded"), { kind: "value" });
     },
   ),
+
+  "a leader with outdated metadata keeps a newer witness": scripted(async (cluster) => {
+    const raft = cluster.client();
+    const { groups } = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
+    const { groupId } = await groups.add({ kind: "tree", members: [2, 3], hasWitness: true });
+    const group = new RaftAdmin(raft, groupId);
+    const witnesses = async () => (await group.status()).configuration?.witnesses?.length ?? 0;
+    await new RaftAdmin(raft, 1).transferLeadership(1);
+    await group.transferLeadership(2);
+    await groups.setWitness(groupId, false);
+    await untilEqual(witnesses, 0);
+    await sleep(2000);
+
+    const heal = cluster.cut([cluster.node(3)], [cluster.node(1)]);
+    await groups.setWitness(groupId, true);
+    await untilEqual(witnesses, 1);
+    await group.transferLeadership(3);
+    await sleep(3000);
+    heal();
+    await sleep(10_000);
+    assert.equal(await witnesses(), 1);
+  }),
 };
