@@ -58,7 +58,9 @@ export async function askSeed(
     lookups <= tries && !found.hasLaterNode;
     lookups++
   ) {
-    const answer = await lookUp(seed.host, tries, signal).catch(
+    // A name that has resolved once exists, so giving up early could miss a node.
+    const limitMs = asked.size === 0 ? SEED_MS : Infinity;
+    const answer = await lookUp(seed.host, tries, limitMs, signal).catch(
       (error: unknown) => void failures.push(error),
     );
     if (answer === undefined) {
@@ -86,9 +88,10 @@ export async function askSeed(
 async function lookUp(
   host: string,
   tries: number,
+  limitMs: number,
   signal: AbortSignal,
 ): Promise<{ addresses: LookupAddress[]; durationMs: number }> {
-  const endMs = performance.now() + SEED_MS;
+  const endMs = performance.now() + limitMs;
   for (let lookups = 1; ; lookups++) {
     const startMs = performance.now();
     try {

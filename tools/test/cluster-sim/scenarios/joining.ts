@@ -75,8 +75,11 @@ async function interruptBootstrap(world: World, count: number, isSecured: boolea
   return { cluster, pods, repower };
 }
 
-/** The seed's lookups of the first two seconds fail after `delayMs`. */
-async function rejoinAfterFailedLookup(world: World, delayMs: number) {
+/** For `outageMs`, the seed's lookups fail after `delayMs`. With `findsItself`, the first one returns the asking pod. */
+async function rejoinAfterFailedLookup(
+  world: World,
+  { delayMs = 0, outageMs = 2000, findsItself = false },
+) {
   const cluster = await startCluster(world, { hasPods: true, nodes: 1 });
   const [first, ...later] = [...cluster.machines, cluster.addMachine(), cluster.addMachine()];
   assert.ok(first);
@@ -89,9 +92,10 @@ async function rejoinAfterFailedLookup(world: World, delayMs: number) {
   unknown.lookup = { delayMs, error: "EAI_AGAIN" };
   const { balancers } = world.network;
   const known = new Map(balancers);
-  known.forEach((_, name) => balancers.set(name, () => [unknown]));
+  const early = findsItself ? [first] : [];
+  known.forEach((_, name) => balancers.set(name, () => [early.pop() ?? unknown]));
   cluster.start(first);
-  await world.sleep(2000);
+  await world.sleep(outageMs);
   known.forEach((hosts, name) => balancers.set(name, hosts));
   await settle(cluster);
   assert.equal(first.nodeId, 4);
@@ -167,11 +171,15 @@ export const SCENARIOS: Scenarios = {
   },
 
   async "an only initial member repeats a failed lookup of the seed"(world) {
-    await rejoinAfterFailedLookup(world, 0);
+    await rejoinAfterFailedLookup(world, {});
   },
 
   async "an only initial member repeats a lookup of the seed that has timed out"(world) {
-    await rejoinAfterFailedLookup(world, 10_000);
+    await rejoinAfterFailedLookup(world, { delayMs: 10_000 });
+  },
+
+  async "an only initial member waits for a seed whose name has resolved once"(world) {
+    await rejoinAfterFailedLookup(world, { delayMs: 10_000, outageMs: 40_000, findsItself: true });
   },
 
   async "a later pod joins after it has seen all initial members without data"(world) {
