@@ -194,10 +194,10 @@ export const SECTIONS = {
       .default(false)
       .describe("Start without members, listen on `listen`, and wait for `dt cluster add`."),
     seed: address.describe(
-      "With `node.id: auto`: a `{ host, port }` that reaches all nodes, ready or not, such as a load balancer or DNS name. A node without data " +
-        "joins its cluster there instead of creating one. It waits while the seed is unreachable, unless it is the only " +
-        "initial member or the TLS handshake fails. With any `node.id`, a node looks for its cluster there after all addresses have " +
-        "changed. The variable `DT_CLUSTER_SEED=HOST:PORT` overrides it.",
+      "With `node.id: auto`: a `{ host, port }` that reaches all nodes, ready or not, such as a DNS name or rotating load balancer. A node without data " +
+        "joins a running cluster there instead of creating one. It waits while no address responds, unless it is the only " +
+        "initial member or the TLS handshake fails. With any `node.id`, a node looks for its cluster there after all addresses " +
+        "change. `DT_CLUSTER_SEED=HOST:PORT` overrides it.",
     ),
   }),
   node: z.strictObject({

@@ -106,4 +106,18 @@ export const SCENARIOS: Scenarios = {
       await Promise.all(cluster.nodes.map((node) => node.start()));
       await sleep(3000);
     }),
+
+  "a wait for a result that starts during an outage outlasts it": scripted(async (cluster) => {
+    const mq = await connect(cluster.endpoints);
+    await mq.createTopic("jobs");
+    const queue = mq.topic<number>("jobs").queue<number>("double");
+    const job = await queue.send(21, { keepResult: true });
+    const waiter = await connect(cluster.endpoints);
+    await Promise.all(cluster.nodes.map((node) => node.stop()));
+    const result = waiter.queue("jobs", "double").result(job);
+    await sleep(40_000);
+    await Promise.all(cluster.nodes.map((node) => node.start()));
+    void queue.worker({ onError() {} }).run(({ value }) => 2 * value);
+    assert.equal(await result, 42);
+  }),
 };

@@ -271,18 +271,19 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     checker.check({ job }, REF);
     const defaults: ResultOptions = { signal: undefined, onProgress: undefined };
     const { signal, onProgress } = resolveOptions(options, defaults, RESULT_RULES);
-    const groupId = await this.#calls.groupOf(job.partition);
+    let groupId: number | undefined;
     let polls = 0;
     for (let progress: string | null = null; ;) {
       // A misspelt queue would wait forever. Only a slow job pays for the check.
       const checked = ++polls === 2 ? this.#checkOnce() : Promise.resolve();
       const wanted: Parameters<ResultPolls["poll"]>[2] = { ...positionOf(job), progress };
       const reply: ResultReply | null = await checked
-        .then(() =>
-          this.#isStrictlyDead(job)
+        .then(async () => {
+          groupId ??= await this.#calls.groupOf(job.partition);
+          return this.#isStrictlyDead(job)
             ? this.#resultOfDead(job)
-            : this.#parts.results.poll(this.#calls, groupId, wanted, signal),
-        )
+            : this.#parts.results.poll(this.#calls, groupId, wanted, signal);
+        })
         .catch((error: unknown) => {
           signal?.throwIfAborted();
           if (!isOutage(error) || this.#calls.isClosed) {
