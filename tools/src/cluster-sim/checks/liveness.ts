@@ -45,7 +45,10 @@ export async function checkDuringFault(
   await world.sleep(ONSET_MS);
   const problems = await Promise.all([
     stalledActivities(app, isDue).then((names) => {
-      const cutOff = subjectsWithoutPermissions(cluster, victims);
+      const cutOff = [
+        ...subjectsWithoutPermissions(cluster, victims),
+        ...subjectsOnVictims(cluster, victims),
+      ];
       const isExcused = (name: string): boolean =>
         app.activities.some(
           (each) => each.name === name && each.needs.some((need) => cutOff.includes(need)),
@@ -91,6 +94,26 @@ function subjectsWithoutPermissions(cluster: Cluster, victims: readonly Machine[
     : others
         .filter(({ voters }) => !current.some(({ nodeId }) => voters.includes(nodeId)))
         .map(({ subject }) => subject);
+}
+
+/**
+ * A victim whose small packets pass can reach the witness, and then has the only copy of new entries. Once its permissions are
+ * outdated, it rejects requests and has no successor.
+ */
+function subjectsOnVictims(cluster: Cluster, victims: readonly Machine[]): string[] {
+  const [config, ...others] = groupsOn(cluster.machines);
+  const isOutdated = (machine: Machine): boolean =>
+    cluster.layout.isSecured &&
+    victims.includes(machine) &&
+    config.replicas.some(
+      (each) =>
+        each.machine === machine && each.appliedIndex < (config.leader?.appliedIndex ?? 0) - 1,
+    );
+  return others
+    .filter(
+      ({ leader }) => leader !== undefined && leader.degradedMs > 0 && isOutdated(leader.machine),
+    )
+    .map(({ subject }) => subject);
 }
 
 /** A node that names only itself keeps its Kafka clients, so it must be a majority alone. */
