@@ -61,6 +61,14 @@ describe("a group's data", () => {
     expect(stepOf(record(), seen({ state: "removed" }, 9))).toEqual({ kind: "run", code: "" });
   });
 
+  it("is set aside if a recovery has started the group empty, whether or not the node is a member", () => {
+    for (const members of [[NODE], [NODE + 1]]) {
+      const restarted = seen({ incarnation: 9, firstTerm: 2 ** 24, members }, 11);
+      expect(stepOf(record(), restarted).kind).toBe("set-aside");
+      expect(stepOf(record({ phase: "left" }), restarted).kind).toBe("set-aside");
+    }
+  });
+
   it("stays idle if its incarnation is unknown", () => {
     expect(stepOf(unknown, null)).toEqual({ kind: "rest", code: "DT_SERVER_GROUP_OTHER" });
     expect(stepOf(unknown, seen())).toEqual({ kind: "rest", code: "DT_SERVER_GROUP_OTHER" });

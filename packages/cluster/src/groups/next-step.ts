@@ -94,11 +94,7 @@ export function nextStep(
   if (incarnation <= removed || (local.files === "deleted" && incarnation < entry.incarnation)) {
     return { kind: "remove" };
   }
-  if (
-    incarnation < entry.incarnation &&
-    entry.firstTerm !== undefined &&
-    (local.phase === "left" || entry.members.includes(nodeId))
-  ) {
+  if (incarnation < entry.incarnation && entry.firstTerm !== undefined) {
     return { kind: "set-aside" };
   }
   if (incarnation !== entry.incarnation) {
