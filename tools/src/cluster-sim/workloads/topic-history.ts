@@ -34,6 +34,9 @@ export class TopicHistory {
   /** By consumer and partition, the offset after its last read. Null unless `isKafka`. */
   readonly #continuations: Map<string, number> | null;
 
+  /** By consumer and partition, the first offset since its last assignment, until `#permitEarlierFetch` has used it. */
+  readonly #firstReads = new Map<string, number | null>();
+
   /** With `isKafka`, a member may read at its old position in a new history until it rejoins. Its group must still read every message. */
   constructor(app: Application, topic: string, isKafka: boolean = false) {
     this.#continuations = isKafka ? new Map() : null;
@@ -49,6 +52,7 @@ export class TopicHistory {
   onAssigned(consumer: string, partition: number): void {
     this.#app.cluster.world.log(`${consumer} is assigned partition ${partition} of ${this.#topic}`);
     this.#steps.push({ event: "give", consumer, partition: String(partition) });
+    this.#firstReads.set(`${consumer}/${partition}`, null);
   }
 
   onRead(consumer: string, { partition, offset }: Position, text: string, group?: string): void {
@@ -65,6 +69,9 @@ export class TopicHistory {
     }
     if (group === undefined && losses.covers(this.#topic)) {
       this.#permitRepeat(consumer, partition, offset, value);
+    }
+    if (this.#continuations !== null) {
+      this.#permitEarlierFetch(consumer, partition, offset);
     }
     this.#continuations?.set(`${consumer}/${partition}`, offset + 1);
     const expected = this.#positions.get(`${reader}/${partition}`) ?? 0;
@@ -121,6 +128,18 @@ export class TopicHistory {
         ),
       ),
     ];
+  }
+
+  /** kafkajs also delivers a fetch that it has sent before it rejoined, so it can read from its first offset twice. */
+  #permitEarlierFetch(consumer: string, partition: number, offset: number): void {
+    const key = `${consumer}/${partition}`;
+    const first = this.#firstReads.get(key);
+    if (first === null) {
+      this.#firstReads.set(key, offset);
+    } else if (first === offset) {
+      this.#firstReads.delete(key);
+      this.#steps.push({ event: "give", consumer, partition: String(partition) });
+    }
   }
 
   /** A consumer repeats the messages whose commit the survivor did not know of, at most once per recovery. */
