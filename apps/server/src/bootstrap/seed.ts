@@ -15,6 +15,8 @@ const CONSTANT_LOOKUPS = 4;
 const FAILED_LOOKUPS = 2;
 const RETRY_MS = 100;
 export const SEED_MS = 5000;
+/** How long failed lookups are repeated once the name has resolved. Giving up early could miss a node. */
+const RESOLVED_MS = 120_000;
 
 interface SeedResult {
   readonly hasLaterNode: boolean;
@@ -58,9 +60,8 @@ export async function askSeed(
     lookups <= tries && !found.hasLaterNode;
     lookups++
   ) {
-    // A name that has resolved once exists, so giving up early could miss a node.
-    const limitMs = asked.size === 0 ? SEED_MS : Infinity;
-    const answer = await lookUp(seed.host, tries, limitMs, signal).catch(
+    const limitMs = asked.size === 0 ? SEED_MS : RESOLVED_MS;
+    const answer = await lookUp(seed.host, isThorough ? limitMs : 0, signal).catch(
       (error: unknown) => void failures.push(error),
     );
     if (answer === undefined) {
@@ -84,10 +85,9 @@ export async function askSeed(
   return { hasLaterNode: found.hasLaterNode, errors };
 }
 
-/** Repeats a lookup that fails. `durationMs` is that of the successful one. */
+/** Repeats a lookup that fails, unless `limitMs` is 0. `durationMs` is that of the successful one. */
 async function lookUp(
   host: string,
-  tries: number,
   limitMs: number,
   signal: AbortSignal,
 ): Promise<{ addresses: LookupAddress[]; durationMs: number }> {
@@ -100,7 +100,7 @@ async function lookUp(
         durationMs: performance.now() - startMs,
       };
     } catch (error) {
-      if (lookups >= tries || (lookups >= FAILED_LOOKUPS && performance.now() >= endMs)) {
+      if (limitMs === 0 || (lookups >= FAILED_LOOKUPS && performance.now() >= endMs)) {
         throw error;
       }
     }

@@ -385,6 +385,10 @@ export class GroupReconciler {
         return;
       case "set-aside":
         this.#begin(replica, revision, async () => {
+          if (!step.isMember && group !== null) {
+            // A kind deletes the data outside its directory if it is still open when the group is removed.
+            await this.#stopMoved(replica);
+          }
           await this.#parts.hosted.setAside(groupId);
           await this.#remove(replica);
         });

@@ -182,6 +182,10 @@ export const SCENARIOS: Scenarios = {
     await rejoinAfterFailedLookup(world, { delayMs: 10_000, outageMs: 40_000, findsItself: true });
   },
 
+  async "an only initial member outlasts fast lookup failures once the seed has resolved"(world) {
+    await rejoinAfterFailedLookup(world, { outageMs: 40_000, findsItself: true });
+  },
+
   async "a later pod joins after it has seen all initial members without data"(world) {
     const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true });
     const pods = Array.from({ length: 4 }, () => cluster.addMachine());

@@ -285,8 +285,12 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
             : this.#parts.results.poll(this.#calls, groupId, wanted, signal);
         })
         .catch((error: unknown) => {
-          signal?.throwIfAborted();
-          if (!isOutage(error) || this.#calls.isClosed) {
+          const isFinal = !isOutage(error) || this.#calls.isClosed;
+          // A failed lookup of the partition takes precedence over the signal.
+          if (groupId !== undefined || !isFinal) {
+            signal?.throwIfAborted();
+          }
+          if (isFinal) {
             throw error;
           }
           return sleep(RETRY_MS, null);
