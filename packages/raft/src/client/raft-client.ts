@@ -199,6 +199,7 @@ export class RaftClient {
         },
         onGone: (name) => this.#forget(name),
         learned: () => this.#links.learned(),
+        connected: () => this.#links.all().find(({ client }) => client.isConnected)?.endpoint,
         status: (endpoint, groupIds) => this.#statusOf(endpoint, groupIds, this.#timeoutMs),
       },
       refreshMs,

@@ -1,8 +1,15 @@
 import assert from "node:assert/strict";
-import { KvClient } from "@dt/kv";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect, KvClient } from "@dt/kv";
 import { ClusterAdmin, CONFIG_GROUP_ID, type AdminStep, type PlacementStrategy } from "@dt/server";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { assertValue, scripted, TIMEOUT_MS, type ScriptedNode } from "../scripted-cluster.ts";
+import {
+  assertValue,
+  inProcess,
+  scripted,
+  TIMEOUT_MS,
+  type ScriptedNode,
+} from "../scripted-cluster.ts";
 
 function byValue(a: number, b: number): number {
   return a - b;
@@ -112,4 +119,17 @@ export const SCENARIOS: Scenarios = {
     },
     { nodes: 4 },
   ),
+
+  "a client that only reads from a replica outlives its endpoint": scripted(async (cluster) => {
+    const [first] = cluster.nodes;
+    assert.ok(first);
+    await inProcess(cluster.complete("kv put key value"));
+    await sleep(1000);
+    await using kv = await connect(`${first.host}:${first.port}`);
+    assertValue(await kv.get("key", { stale: true }), "value");
+    await sleep(12_000);
+    await first.kill();
+    await sleep(1000);
+    assertValue(await kv.get("key", { stale: true }), "value");
+  }),
 };

@@ -14,6 +14,8 @@ export interface MemberWatchEvents {
   onGone(name: string): void;
   /** Names of the endpoints that were learned, as opposed to configured. */
   learned(): Iterable<string>;
+  /** A node that the client is connected to, if any. */
+  connected(): Endpoint | undefined;
   /** Queries a node for these groups. Rejects if it does not respond. */
   status(endpoint: Endpoint, groupIds: ReadonlySet<number>): Promise<StatusReply>;
 }
@@ -93,7 +95,7 @@ export class MemberWatch {
       if (isLeading(group) && group.incarnation !== undefined && startsHistory(0, group.term)) {
         this.#noteLeader(group);
       }
-      const members = configuration.members.filter(({ host, port }) => host !== "" && port > 0);
+      const members = configuration.members.filter(hasAddress);
       this.#membersOf.set(groupId, {
         index: configurationIndex,
         endpoints: members,
@@ -128,6 +130,21 @@ export class MemberWatch {
     }
     this.#forgetGroups(new Map([...responded, ...(await this.#ask(others, groupIds))]));
     this.#forget();
+    await this.#learnAddresses(routes.filter(({ groupId }) => !this.#membersOf.has(groupId)));
+  }
+
+  /**
+   * A client that reads only from replicas never searches for a leader, but must outlive its endpoints too. It does not
+   * record the members, because the next refresh would connect to them and draw its reads away from those endpoints.
+   */
+  async #learnAddresses(routes: readonly GroupRoute[]): Promise<void> {
+    const groupIds = new Set(routes.flatMap((each) => (each.leader === null ? each.groupId : [])));
+    const endpoint = groupIds.size === 0 ? undefined : this.#events.connected();
+    // The next refresh retries.
+    const reply = endpoint && (await this.#events.status(endpoint, groupIds).catch(() => null));
+    for (const { configuration } of reply?.groups ?? []) {
+      this.#events.onMembers(configuration?.members.filter(hasAddress) ?? []);
+    }
   }
 
   /** Forgets a group when none of its responding members has hosted it for a full interval. */
@@ -182,6 +199,10 @@ export class MemberWatch {
     }
     this.#suspects = suspects;
   }
+}
+
+function hasAddress({ host, port }: MemberAddress): boolean {
+  return host !== "" && port > 0;
 }
 
 function isLeading({ role, stoppedCode }: GroupStatus): boolean {
