@@ -30,8 +30,10 @@ test("three busy logs share their syncs by default, and scrubbing and inspection
   }
   for (const [i, { log, maker }] of members.entries()) {
     const scrubbed = await all(log.scrub?.(1, maker.lastIndex) ?? []);
-    // Each record takes 56 bytes.
-    expect(scrubbed).toEqual([56 * maker.records.length]);
+    // Each record takes 56 bytes. Enough rounds start a second segment.
+    expect(scrubbed.map(Number).reduce((sum, bytes) => sum + bytes)).toBe(
+      56 * maker.records.length,
+    );
     expect(await all(inspectLog(join(data.path, String(i + 1))))).toHaveLength(maker.lastIndex);
   }
 });
