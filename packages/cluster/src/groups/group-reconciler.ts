@@ -108,6 +108,8 @@ export interface ReconcilerParts {
   readonly moved: MovedReplicas;
   /** Whether a replica of this kind is deleted after it has moved to another node. */
   readonly deletesMoved: (kind: string) => boolean;
+  /** Whether a recovery on this node has abandoned a node that the metadata may still list. No group adds it. */
+  readonly isGone: (nodeId: number) => boolean;
   readonly logger: Logger;
   /** Milliseconds before a failed or postponed step is retried. Default: 1000. */
   readonly retryMs?: number;
@@ -600,6 +602,9 @@ export class GroupReconciler {
     if (group === null || next === null || replica.change !== null) {
       replica.changeProblem = next === null ? null : replica.changeProblem;
       replica.changeFailures = next === null ? 0 : replica.changeFailures;
+      return;
+    }
+    if (next.some((id) => !group.configuration.voters.includes(id) && this.#parts.isGone(id))) {
       return;
     }
     const change = async (): Promise<void> => {

@@ -55,12 +55,13 @@ import { GROUPS, isDeletedPartition } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { BUILT_IN_KINDS, CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { finishResizes } from "../placement/finish-resizes.ts";
-import { finishAbandonments, onOwnAbandonment } from "../recovery/abandonment.ts";
+import { finishAbandonments, onOwnAbandonment, type Abandonment } from "../recovery/abandonment.ts";
 import { applyStaged } from "../recovery/staged-recovery.ts";
 import {
   passOnAbandonment,
   pendingAddresses,
   readAbandonment,
+  whilePending,
 } from "../recovery/stored-abandonment.ts";
 import { addSurvivorService } from "../recovery/survivor-service.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
@@ -346,7 +347,7 @@ class NodeHost {
       isDeletedPartition(source.entries().get(id)?.entry) ? null : locate(id),
     );
     const groupsLogger = node.loggerFor("groups");
-    const reconciler = this.#followMetadata(config, source, groupsLogger);
+    const reconciler = this.#followMetadata(config, source, abandonment, groupsLogger);
     onChange(stateMachine.directory, ACL_ROOT, () => guard.renew());
     const underReplicated = (): UnderReplicatedGroup[] =>
       source.underReplicated((groupId) => raft.group(groupId)?.configuration.voters ?? []);
@@ -511,6 +512,7 @@ class NodeHost {
   #followMetadata(
     { group, stateMachine }: ConfigGroup,
     source: LocalMetadata,
+    abandonment: Abandonment | null,
     logger: Logger,
   ): GroupReconciler {
     const { raft, directory, client, guard } = this.node;
@@ -530,6 +532,7 @@ class NodeHost {
       hosted: this.#hosted,
       moved: new MovedReplicas(nodeId, client),
       deletesMoved: this.#settings.deletesMoved,
+      isGone: (id) => whilePending(raft, abandonment)?.gone.includes(id) === true,
       logger,
     });
     this.#reconciler = reconciler;

@@ -25,10 +25,15 @@ export async function readAbandonment(data: DataDirectory): Promise<Abandonment 
   }
 }
 
-/** The addresses of the survivors, until the config group has the new history. A recovered copy must not dial its originals. */
-export function pendingAddresses(raft: RaftServer, wanted: Abandonment | null): readonly Member[] {
+/** Returns `wanted` until the config group has the new history, and then null. */
+export function whilePending(raft: RaftServer, wanted: Abandonment | null): Abandonment | null {
   const startMs = raft.group(CONFIG_GROUP_ID)?.configuration.history?.startMs ?? 0;
-  return wanted !== null && startMs < wanted.startMs ? wanted.keep : [];
+  return wanted !== null && startMs < wanted.startMs ? wanted : null;
+}
+
+/** The addresses of the survivors while the abandonment is pending. A recovered copy must not dial its originals. */
+export function pendingAddresses(raft: RaftServer, wanted: Abandonment | null): readonly Member[] {
+  return whilePending(raft, wanted)?.keep ?? [];
 }
 
 /** Waits until the given addresses are stored and a leader accepts the abandonment, and then deletes the file. Never rejects. */

@@ -254,6 +254,30 @@ export const SCENARIOS: Scenarios = {
     assert.doesNotMatch((await cluster.dt("kv get key")).stdout, /discarded/u);
   },
 
+  async "a recovered group adds no abandoned node if its entry is written again meanwhile"(world) {
+    const cluster = await start(world);
+    const disaster = await loseMachines(cluster, cluster.machines.slice(3), 0);
+    await recoverStopped(cluster, SENTENCE);
+    const [first, ...others] = cluster.machines;
+    assert.ok(first);
+    disaster.lost.forEach((machine) => (machine.mayExitUntilMs = Infinity));
+    disaster.repower(disaster.lost.slice(0, 1));
+    others.forEach((machine) => cluster.start(machine));
+    await world.sleep(10_000);
+    await cluster.program(() =>
+      new GroupAdmin(clientOf(cluster)).change(MINORITY, { members: [1, 4, 5], replicas: 4 }),
+    );
+    cluster.start(first);
+    for (let checks = 0; checks < 100; checks++) {
+      await world.sleep(50);
+      const voters: readonly number[] = first.raft?.group(MINORITY)?.configuration.voters ?? [];
+      assert.ok(
+        voters.every((id) => id < 4),
+        `the voters are ${voters.join()}`,
+      );
+    }
+  },
+
   "every kind of group recovers after two of five pods have returned with empty volumes": (world) =>
     drill(world, { hasPods: true }, 3, "online early"),
 
