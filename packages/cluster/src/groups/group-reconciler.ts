@@ -387,7 +387,7 @@ export class GroupReconciler {
         return;
       case "set-aside":
         this.#begin(replica, revision, async () => {
-          if (!step.isMember && group !== null) {
+          if (group !== null) {
             // A kind deletes the data outside its directory if it is still open when the group is removed.
             await this.#stopMoved(replica);
           }
@@ -605,6 +605,7 @@ export class GroupReconciler {
       return;
     }
     if (next.some((id) => !group.configuration.voters.includes(id) && this.#parts.isGone(id))) {
+      this.#later();
       return;
     }
     const change = async (): Promise<void> => {

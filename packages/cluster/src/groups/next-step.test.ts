@@ -64,8 +64,7 @@ describe("a group's data", () => {
   it("is set aside if a recovery has started the group empty, whether or not the node is a member", () => {
     for (const members of [[NODE], [NODE + 1]]) {
       const restarted = seen({ incarnation: 9, firstTerm: 2 ** 24, members }, 11);
-      const isMember = members.includes(NODE);
-      expect(nextStep(2, NODE, record(), restarted)).toEqual({ kind: "set-aside", isMember });
+      expect(stepOf(record(), restarted).kind).toBe("set-aside");
       expect(stepOf(record({ phase: "left" }), restarted).kind).toBe("set-aside");
     }
   });

@@ -42,7 +42,7 @@ export type Step =
   /** The files of a moved replica are deleted. */
   | { readonly kind: "free" }
   /** The files move to `dropped/`, because a recovery has started the group empty. */
-  | { readonly kind: "set-aside"; readonly isMember: boolean }
+  | { readonly kind: "set-aside" }
   | { readonly kind: "remove" };
 
 const NONE: Step = { kind: "none" };
@@ -95,7 +95,7 @@ export function nextStep(
     return { kind: "remove" };
   }
   if (incarnation < entry.incarnation && entry.firstTerm !== undefined) {
-    return { kind: "set-aside", isMember: entry.members.includes(nodeId) };
+    return { kind: "set-aside" };
   }
   if (incarnation !== entry.incarnation) {
     const reason = `this node has incarnation ${incarnation}, but the cluster metadata has incarnation ${entry.incarnation}`;

@@ -42,6 +42,10 @@ export class MemberWatch {
   #suspects = new Set<string>();
   /** Groups that none of their members hosted at the last refresh. */
   #orphans = new Set<number>();
+  /** The node that `#keepFallback` has asked last, and the members that it has named. */
+  #fallback: { readonly endpoint: Endpoint; readonly members: readonly MemberAddress[] } | null =
+    null;
+  #isClosed = false;
 
   constructor(events: MemberWatchEvents, refreshMs: number) {
     this.#events = events;
@@ -50,6 +54,7 @@ export class MemberWatch {
   }
 
   close(): void {
+    this.#isClosed = true;
     clearInterval(this.#timer);
   }
 
@@ -130,20 +135,27 @@ export class MemberWatch {
     }
     this.#forgetGroups(new Map([...responded, ...(await this.#ask(others, groupIds))]));
     this.#forget();
-    await this.#learnAddresses(routes.filter(({ groupId }) => !this.#membersOf.has(groupId)));
+    await this.#keepFallback(routes.filter(({ groupId }) => !this.#membersOf.has(groupId)));
   }
 
   /**
-   * A client that reads only from replicas never searches for a leader, but must outlive its endpoints too. It does not
-   * record the members, because the next refresh would connect to them and draw its reads away from those endpoints.
+   * A client that reads only from replicas never searches for a leader, but must outlive its endpoints too. It uses the
+   * other members only after its node has failed to respond, because they would draw its reads away from that node.
    */
-  async #learnAddresses(routes: readonly GroupRoute[]): Promise<void> {
+  async #keepFallback(routes: readonly GroupRoute[]): Promise<void> {
     const groupIds = new Set(routes.flatMap((each) => (each.leader === null ? each.groupId : [])));
-    const endpoint = groupIds.size === 0 ? undefined : this.#events.connected();
-    // The next refresh retries.
-    const reply = endpoint && (await this.#events.status(endpoint, groupIds).catch(() => null));
-    for (const { configuration } of reply?.groups ?? []) {
-      this.#events.onMembers(configuration?.members.filter(hasAddress) ?? []);
+    const endpoint = this.#events.connected() ?? this.#fallback?.endpoint;
+    if (groupIds.size === 0 || endpoint === undefined) {
+      return;
+    }
+    try {
+      const { groups } = await this.#events.status(endpoint, groupIds);
+      const members = groups.flatMap(({ configuration }) => configuration?.members ?? []);
+      this.#fallback = { endpoint, members: members.filter(hasAddress) };
+    } catch {
+      if (!this.#isClosed && this.#events.connected() === undefined) {
+        this.#events.onMembers(this.#fallback?.members ?? []);
+      }
     }
   }
 
