@@ -19,10 +19,20 @@ export class GroupShutdown {
     this.#logger = logger;
   }
 
-  /** Transfers leadership of the groups. Returns immediately if no other node is connected. Never rejects. */
+  /**
+   * Transfers leadership of the groups, and waits for at most an election timeout, because the other voters may be stopping too.
+   * Returns immediately if no other node is connected. Never rejects.
+   */
   async transferLeadership(groups: readonly RaftGroup<never>[]): Promise<void> {
     const transfers = Promise.all(groups.map((group) => this.#transfer(group)));
-    await Promise.race([transfers, this.#transport.whenDisconnected()]);
+    const waitMs = groups.reduce(
+      (max, { options }) => Math.max(max, options.electionTimeoutMaxMs),
+      0,
+    );
+    const { promise: timeIsUp, resolve } = Promise.withResolvers<void>();
+    const timer = this.#clock.setTimer(this.#clock.nowMs() + waitMs, resolve);
+    await Promise.race([transfers, timeIsUp, this.#transport.whenDisconnected()]);
+    this.#clock.clearTimer(timer);
   }
 
   /**

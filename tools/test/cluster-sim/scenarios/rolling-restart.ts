@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterAdmin } from "@dt/cluster";
-import { KNOWN_LEVEL } from "@dt/raft";
+import { KNOWN_LEVEL, RaftAdmin } from "@dt/raft";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { replicasOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
@@ -85,5 +85,19 @@ export const SCENARIOS: Scenarios = {
       // The node keeps leading the group that has no other replica.
       await expectRun(cluster, "cluster drain 2 --require-quorum", 0, /drained +3 +1\n/u);
     },
+  ),
+
+  "a stopping leader waits only one election timeout for a successor without a majority": scripted(
+    async (cluster) => {
+      await new RaftAdmin(cluster.client(), 1).transferLeadership(1);
+      await sleep(1000);
+      await Promise.all([3, 4, 5].map((nodeId) => cluster.node(nodeId).kill()));
+      await sleep(100);
+      const startMs = performance.now();
+      await cluster.node(1).stop();
+      const tookMs = performance.now() - startMs;
+      assert.ok(tookMs < 5000, `the stop took ${tookMs} ms`);
+    },
+    { nodes: 5 },
   ),
 };
