@@ -338,7 +338,7 @@ export class GroupReconciler {
       isMissing && record.entry !== null
         ? { entry: record.entry, revision: record.revision }
         : null;
-    return nextStep(groupId, this.#parts.nodeId, record, before ?? seen);
+    return nextStep(groupId, this.#parts.nodeId, record, before ?? seen, this.#parts.deletesMoved);
   }
 
   #note(replica: ReconciledGroup, step: Step): void {
@@ -388,7 +388,7 @@ export class GroupReconciler {
       case "set-aside":
         this.#begin(replica, revision, async () => {
           if (group !== null) {
-            // A kind deletes the data outside its directory if it is still open when the group is removed.
+            // The kind learns of a move, because the group itself is not removed.
             await this.#stopMoved(replica);
           }
           await this.#parts.hosted.setAside(groupId);

@@ -64,8 +64,11 @@ describe("a group's data", () => {
   it("is set aside if a recovery has started the group empty, whether or not the node is a member", () => {
     for (const members of [[NODE], [NODE + 1]]) {
       const restarted = seen({ incarnation: 9, firstTerm: 2 ** 24, members }, 11);
-      expect(stepOf(record(), restarted).kind).toBe("set-aside");
-      expect(stepOf(record({ phase: "left" }), restarted).kind).toBe("set-aside");
+      for (const local of [record(), record({ phase: "left" })]) {
+        expect(nextStep(2, NODE, local, restarted, () => true).kind).toBe("set-aside");
+        // An application's kind needs `deleteMovedReplicas`.
+        expect(stepOf(local, restarted).code).toBe("DT_SERVER_GROUP_OTHER");
+      }
     }
   });
 

@@ -56,6 +56,7 @@ export function nextStep(
   nodeId: number,
   local: GroupRecord | null,
   seen: SeenEntry | null,
+  deletesMoved: (kind: string) => boolean = () => false,
 ): Step {
   if (local?.phase === "removing") {
     return { kind: "remove" };
@@ -94,7 +95,12 @@ export function nextStep(
   if (incarnation <= removed || (local.files === "deleted" && incarnation < entry.incarnation)) {
     return { kind: "remove" };
   }
-  if (incarnation < entry.incarnation && entry.firstTerm !== undefined) {
+  // Any other kind may keep files elsewhere, and would serve them in the emptied group.
+  if (
+    incarnation < entry.incarnation &&
+    entry.firstTerm !== undefined &&
+    deletesMoved(local.entry.kind)
+  ) {
     return { kind: "set-aside" };
   }
   if (incarnation !== entry.incarnation) {
