@@ -538,6 +538,7 @@ class NodeHost {
     this.#reconciler = reconciler;
     onChange(stateMachine.directory, GROUPS, () => reconciler.scheduleChanged());
     this.#onApplied = () => {
+      this.#announcer?.onApplied();
       if (source.hasOtherNodes()) {
         reconciler.schedule();
         this.#storedMembers.store(group.configuration);
@@ -563,6 +564,7 @@ class NodeHost {
     const action = `cannot listen${listen === undefined ? "" : ` on ${formatAddress(listen)}`}`;
     const port = await startStep(ExitCode.listen, action, () => this.node.raft.listen());
     this.#storedAcl?.onListening();
+    this.#announcer?.onListening();
     return port;
   }
 

@@ -36,9 +36,21 @@ export class Announcer {
   readonly #parts: AnnouncerParts;
   readonly #timer = setInterval(() => void this.announce(), CHECK_MS).unref();
   #offers = { term: 0, advertised: "", count: 0 };
+  #isListening = false;
 
   constructor(parts: AnnouncerParts) {
     this.#parts = parts;
+  }
+
+  onListening(): void {
+    this.#isListening = true;
+  }
+
+  /** Announces with a leader's first entries. If the node waited for the next check, it could fail before the others know it. */
+  onApplied(): void {
+    if (this.#isListening && this.#offers.term !== this.#parts.configGroup.term) {
+      void this.announce();
+    }
   }
 
   /** Never rejects. The next check retries after a failure. */
@@ -47,7 +59,7 @@ export class Announcer {
     const { nodeId, term } = configGroup;
     const leader = configGroup.leader();
     const member = this.#member(nodeId);
-    if (leader === null || member === undefined) {
+    if (leader === null || member === undefined || configGroup.status().level === 0) {
       return;
     }
     const advertised = encodeAdvertised(member, this.#parts.advertised);
@@ -88,6 +100,7 @@ export class Announcer {
   }
 
   close(): void {
+    this.#isListening = false;
     clearInterval(this.#timer);
   }
 

@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@dt/mq";
-import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import { groupsOn, replicasOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
 import { brokersAt, clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
 import {
   scripted,
+  ScriptedCluster,
   until,
   untilEqual,
-  type ScriptedCluster,
   type ScriptedNode,
 } from "../scripted-cluster.ts";
 
@@ -38,6 +39,25 @@ export const SCENARIOS: Scenarios = {
     await assert.rejects(send(), /not the leader/u);
     await until("a stored message", () => send().catch(() => null));
   }, LAYOUT),
+
+  "a node that is isolated just after the first election names the other Kafka brokers": async (
+    world,
+  ) => {
+    const cluster = new ScriptedCluster(world, { ...PLAIN_LAYOUT, ...LAYOUT });
+    cluster.initialMembers = Array.from({ length: 3 }, () => cluster.addMachine());
+    await cluster.program(async () => {
+      await Promise.all(cluster.nodes.map((node) => node.start()));
+      await untilEqual(
+        () => replicasOn(cluster.machines).filter((each) => each.appliedIndex > 0).length,
+        3,
+      );
+      assert.equal((await cluster.run(`mq topic create ${topic} --partitions 1`)).code, 0);
+      cluster.cut([cluster.node(1)], [cluster.node(2), cluster.node(3)]);
+      await sleep(15_000);
+      // The client may ask one of the other nodes next, which omit node 1.
+      assert.partialDeepStrictEqual(await brokersAt(cluster, cluster.node(1).machine), [2, 3]);
+    });
+  },
 
   "a node that restarts in isolation sends new Kafka clients to the other nodes": scripted(
     async (cluster) => {
