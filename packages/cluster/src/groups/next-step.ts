@@ -96,10 +96,11 @@ export function nextStep(
     return { kind: "remove" };
   }
   // Any other kind may keep files elsewhere, and would serve them in the emptied group.
+  // The node that starts the group has no choice, and the recovery's plan has named it.
   if (
     incarnation < entry.incarnation &&
     entry.firstTerm !== undefined &&
-    deletesMoved(local.entry.kind)
+    (deletesMoved(local.entry.kind) || entry.founders?.includes(nodeId) === true)
   ) {
     return { kind: "set-aside" };
   }

@@ -65,8 +65,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly kinds?: Readonly<Record<string, GroupKind>> | undefined;
   /**
    * Deletes the log, the snapshots and the `directory` of an application's replica after it has moved to another node, as for the built-in
-   * kinds. A kind that stores files elsewhere must then delete them when `onReplicaClosed` gets `moved`. Replicas that moved earlier
-   * are deleted without that call. A few small files with the term and the vote must stay. Default: false.
+   * kinds. A kind that stores files elsewhere must then delete them when `onReplicaClosed` gets `moved`. Replicas that are not running
+   * get no such call. A few small files with the term and the vote must stay. Default: false.
    */
   readonly deleteMovedReplicas?: boolean | undefined;
   /** See `RaftServerConfig.failoverBehindProxy` of `dt/raft`. Default: false. */

@@ -137,17 +137,17 @@ async function recoverGroup(
       );
     });
   }
-  if (
-    writesEntry &&
-    !isReplaced &&
-    began !== null &&
-    nextEntry !== null &&
-    plan.metadata !== null
-  ) {
+  const records = new GroupRecords(data, nodeFileSystem);
+  // Without a record, the node would not follow the later change of the entry.
+  const needsRecord = !isReplaced && (writesEntry || (await records.readOne(groupId)) === null);
+  if (needsRecord && nextEntry !== null && plan.metadata !== null) {
     // A starting node replays old metadata. With a later revision in its record, it does not follow the old members.
     const revision = plan.metadata.revision + 1;
-    const record = { entry: nextEntry, revision, phase: "here", began } as const;
-    await new GroupRecords(data, nodeFileSystem).write(groupId, record);
+    if (began !== null) {
+      await records.write(groupId, { entry: nextEntry, revision, phase: "here", began });
+    } else if (action.kind === "restart" && problem !== null) {
+      await records.write(groupId, { entry, revision, phase: "left", began: [] });
+    }
   }
 }
 

@@ -1,0 +1,82 @@
+// An offline recovery of a cluster whose config group keeps its majority. The entries of the groups change only after the start.
+import { readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { until } from "@dt/test-kit";
+import { scratchDirectory } from "@dt/test-kit/scratch";
+import { expect, test } from "vitest";
+import { applyRecovery, planRecovery } from "../src/index.ts";
+import { newMembers, startApplication } from "./own-kinds.kit.ts";
+
+const GROUP = 2;
+/** They fill several segments. */
+const WRITES = 30;
+const SEGMENT = ".log";
+
+async function usedCluster(replicas: number[]) {
+  const prefix = join(scratchDirectory(), "node");
+  const members = await newMembers(3);
+  const app = await startApplication(prefix, members);
+  await app.admin.groups.add({ groupId: GROUP, kind: "memory", members: replicas });
+  for (let done = 0; done < WRITES; done++) {
+    await app.increment(GROUP);
+  }
+  const indexes = () =>
+    replicas.map((id) => app.nodes[id - 1]!.raft.group(GROUP)?.status().appliedIndex);
+  await until("the replication", () => new Set(indexes()).size === 1);
+
+  const dataDir = `${prefix}-1`;
+  const groupDir = join(dataDir, String(GROUP));
+  return {
+    app,
+    droppedFiles: () => readdirSync(join(dataDir, "dropped"), { recursive: true }).join(),
+    deleteRecord: () => rmSync(join(groupDir, "group.json")),
+    deleteSegment: () => {
+      const files = readdirSync(groupDir, { recursive: true, encoding: "utf8" });
+      rmSync(join(groupDir, files.filter((file) => file.endsWith(SEGMENT)).toSorted()[1]!));
+    },
+    /** Recovers node 1 after the loss of node 3. */
+    recover: async (action: string) => {
+      const keep = members.slice(0, 2);
+      const plan = await planRecovery(dataDir, { keep, start: members });
+      expect(plan.groups.map((group) => group.action.kind)).toEqual(["leave", action]);
+      await applyRecovery(plan);
+      return startApplication(prefix, members, keep);
+    },
+  };
+}
+
+test("a group of an application's kind starts empty on a node that it has moved from", async () => {
+  const { app, recover, droppedFiles } = await usedCluster([1]);
+  await app.admin.groups.change(GROUP, { members: [3] });
+  await until("the move", () => !app.nodes[0]!.raft.group(GROUP));
+  await app.stop();
+
+  expect(await (await recover("restart")).increment(GROUP)).toBe(1);
+  expect(droppedFiles()).toContain(SEGMENT);
+});
+
+test.for(["intact", "lost"])(
+  "a group whose only log is corrupt starts empty if its record is %s",
+  async (record) => {
+    const { app, recover, deleteRecord, deleteSegment, droppedFiles } = await usedCluster([1]);
+    await app.stop();
+    deleteSegment();
+    if (record === "lost") {
+      deleteRecord();
+    }
+
+    expect(await (await recover("restart")).increment(GROUP)).toBe(1);
+    expect(droppedFiles()).toContain(SEGMENT);
+  },
+);
+
+test.for([
+  { action: "force", replicas: [1, 3] },
+  { action: "leave", replicas: [1, 2, 3] },
+])("a replica whose record is lost continues on $replicas", async ({ action, replicas }) => {
+  const { app, recover, deleteRecord } = await usedCluster(replicas);
+  await app.stop();
+  deleteRecord();
+
+  expect(await (await recover(action)).increment(GROUP)).toBe(WRITES + 1);
+});
