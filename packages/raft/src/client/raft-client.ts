@@ -173,7 +173,11 @@ export class RaftClient {
         onStatus: (reply) => this.#watch.note(reply),
         onSilent: (link) => void this.#names.check(link),
         isAbandoned: (group) => this.#watch.isAbandoned(group),
-        onSearch: () => void this.#names.spread(),
+        onSearch: (groupId) => {
+          this.#watch.onSearch(groupId);
+          void this.#names.spread();
+        },
+        onUnknownMembers: (groupId) => this.#watch.onUnknownMembers(groupId),
         membersOf: (groupId) => this.#watch.membersOf(groupId),
         locate: (groupId) => this.#locate(groupId),
       },

@@ -33,6 +33,21 @@ function writeTo(trees: readonly KvClient[]): () => Promise<number[]> {
   };
 }
 
+/** The only endpoint of a client fails `ageMs` after the client's first stale read. */
+function readAfter(ageMs: number, fail: (node: ScriptedNode) => unknown): Scenarios[string] {
+  return scripted(async (cluster) => {
+    const [first] = cluster.nodes;
+    assert.ok(first);
+    await inProcess(cluster.complete("kv put key value"));
+    await sleep(1000);
+    await using kv = await connect(`${first.host}:${first.port}`);
+    assertValue(await kv.get("key", { stale: true }), "value");
+    await sleep(ageMs);
+    await fail(first);
+    assertValue(await kv.get("key", { stale: true, timeoutMs: 3000 }), "value");
+  });
+}
+
 export const SCENARIOS: Scenarios = {
   "a client configured with A, B, C continues after the cluster has moved to D, E, F": scripted(
     async (cluster) => {
@@ -120,16 +135,13 @@ export const SCENARIOS: Scenarios = {
     { nodes: 4 },
   ),
 
-  "a client that only reads from a replica outlives its endpoint": scripted(async (cluster) => {
-    const [first] = cluster.nodes;
-    assert.ok(first);
-    await inProcess(cluster.complete("kv put key value"));
-    await sleep(1000);
-    await using kv = await connect(`${first.host}:${first.port}`);
-    assertValue(await kv.get("key", { stale: true }), "value");
-    await sleep(12_000);
-    await first.kill();
-    await sleep(1000);
-    assertValue(await kv.get("key", { stale: true }), "value");
-  }),
+  "a client that only reads from a replica outlives its endpoint": readAfter(12_000, (node) =>
+    node.kill(),
+  ),
+  "a new client that only reads from a replica outlives its endpoint": readAfter(200, (node) =>
+    node.kill(),
+  ),
+  "a new client that only reads from a replica leaves its frozen endpoint": readAfter(200, (node) =>
+    node.pause(),
+  ),
 };

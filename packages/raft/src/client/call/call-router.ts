@@ -37,7 +37,9 @@ export interface NodeKnowledge {
   /** See `MemberWatch.isAbandoned`. */
   isAbandoned?(group: GroupStatus): boolean;
   /** A round of a leader search is starting. */
-  onSearch(): void;
+  onSearch(groupId: number): void;
+  /** See `MemberWatch.onUnknownMembers`. */
+  onUnknownMembers?(groupId: number): void;
   /** Returns the link names of the group's members, or null if they are unknown. */
   membersOf(groupId: number): ReadonlySet<string> | null;
   /** Asks the known nodes for the location of a group that they do not host. Never rejects. */
@@ -70,7 +72,7 @@ export class CallRouter implements CallOwner {
       onStatus: (reply) => nodes.onStatus(reply),
       onSilent: (link) => nodes.onSilent(link),
       isAbandoned: (group) => nodes.isAbandoned?.(group) === true,
-      onRound: () => nodes.onSearch(),
+      onRound: (groupId) => nodes.onSearch(groupId),
       onLeader: (route, link) => this.#onLeader(route, links.mostDirect(link)),
       onMembers: (route, members) => this.#onMembers(route, members),
       locate: (groupId) => nodes.locate(groupId),
@@ -141,7 +143,7 @@ export class CallRouter implements CallOwner {
 
   /** Sends the call to a local replica or the next connected member, or to the leader if none is connected. */
   dispatchToAny(call: ClientCall): void {
-    const members = this.#nodes.membersOf(call.route.groupId);
+    const members = this.#membersOf(call.route);
     const isOver = this.#isClosed || !(call.timeoutMs > 0);
     const link = isOver
       ? null
@@ -243,10 +245,18 @@ export class CallRouter implements CallOwner {
 
   /** After the first attempt, returns only a known member. Otherwise the search finds the nodes that host the group. */
   #anyMember({ route, lastLink }: NodeSeeker): Link | null {
-    const members = this.#nodes.membersOf(route.groupId);
+    const members = this.#membersOf(route);
     const link = this.#links.nextConnected(members, lastLink, route.avoided);
     const isLikely = lastLink === null || (link !== null && members?.has(link.name) === true);
     return isLikely ? link : null;
+  }
+
+  #membersOf({ groupId }: GroupRoute): ReadonlySet<string> | null {
+    const members = this.#nodes.membersOf(groupId);
+    if (members === null) {
+      this.#nodes.onUnknownMembers?.(groupId);
+    }
+    return members;
   }
 
   stopSeeking(seeker: NodeSeeker): void {

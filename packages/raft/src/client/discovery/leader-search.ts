@@ -21,7 +21,7 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   /** See `MemberWatch.isAbandoned`. */
   isAbandoned?(group: GroupStatus): boolean;
   /** A round of queries is about to start. */
-  onRound(): void;
+  onRound(groupId: number): void;
   /** The leader was found, so waiting calls can proceed. */
   onLeader(route: GroupRoute, link: Link): void;
   /** No leader was found, but these nodes host the group. */
@@ -137,7 +137,7 @@ export class LeaderSearch {
    * reported. If a stale leader responds first, its NOT_LEADER hint leads to the newer one.
    */
   #askAll(route: GroupRoute, startMs: number): Promise<Findings> {
-    this.#events.onRound();
+    this.#events.onRound(route.groupId);
     const links = this.#events.links();
     const endMs = performance.now() + PROBE_TIMEOUT_MS;
     const timeoutMs = (): number =>

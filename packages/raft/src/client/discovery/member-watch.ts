@@ -42,10 +42,9 @@ export class MemberWatch {
   #suspects = new Set<string>();
   /** Groups that none of their members hosted at the last refresh. */
   #orphans = new Set<number>();
-  /** The node that `#keepFallback` has asked last, and the members that it has named. */
-  #fallback: { readonly endpoint: Endpoint; readonly members: readonly MemberAddress[] } | null =
-    null;
-  #isClosed = false;
+  /** The members that a connected node has named, for the groups that `#membersOf` lacks. See `onUnknownMembers`. */
+  readonly #fallbacks = new Map<number, readonly MemberAddress[]>();
+  #isAskingForFallbacks = false;
 
   constructor(events: MemberWatchEvents, refreshMs: number) {
     this.#events = events;
@@ -54,13 +53,29 @@ export class MemberWatch {
   }
 
   close(): void {
-    this.#isClosed = true;
     clearInterval(this.#timer);
   }
 
   /** Returns the link names of the group's members, or null if they are unknown. */
   membersOf(groupId: number): ReadonlySet<string> | null {
     return this.#membersOf.get(groupId)?.names ?? null;
+  }
+
+  /**
+   * Called when a read goes to any connected node. A client that reads only from replicas does not search for a leader, but must
+   * outlive its endpoints too. It uses the other members only in a search, because they would draw its reads away from its node.
+   */
+  onUnknownMembers(groupId: number): void {
+    if (!this.#fallbacks.has(groupId) && !this.#isAskingForFallbacks) {
+      void this.#askForFallbacks();
+    }
+  }
+
+  onSearch(groupId: number): void {
+    const members = this.#fallbacks.get(groupId);
+    if (members !== undefined) {
+      this.#events.onMembers(members);
+    }
   }
 
   /** Whether a replica is in an earlier history of its group than a leader that the client has seen. */
@@ -101,6 +116,7 @@ export class MemberWatch {
         this.#noteLeader(group);
       }
       const members = configuration.members.filter(hasAddress);
+      this.#fallbacks.delete(groupId);
       this.#membersOf.set(groupId, {
         index: configurationIndex,
         endpoints: members,
@@ -135,26 +151,25 @@ export class MemberWatch {
     }
     this.#forgetGroups(new Map([...responded, ...(await this.#ask(others, groupIds))]));
     this.#forget();
-    await this.#keepFallback(routes.filter(({ groupId }) => !this.#membersOf.has(groupId)));
+    await this.#askForFallbacks();
   }
 
-  /**
-   * A client that reads only from replicas never searches for a leader, but must outlive its endpoints too. It uses the
-   * other members only after its node has failed to respond, because they would draw its reads away from that node.
-   */
-  async #keepFallback(routes: readonly GroupRoute[]): Promise<void> {
-    const groupIds = new Set(routes.flatMap((each) => (each.leader === null ? each.groupId : [])));
-    const endpoint = this.#events.connected() ?? this.#fallback?.endpoint;
-    if (groupIds.size === 0 || endpoint === undefined) {
+  /** Never rejects. */
+  async #askForFallbacks(): Promise<void> {
+    const routes = [...this.#events.routes()];
+    const groupIds = routes.map(({ groupId }) => groupId).filter((id) => !this.#membersOf.has(id));
+    groupIds.forEach((id) => this.#fallbacks.set(id, this.#fallbacks.get(id) ?? []));
+    const endpoint = this.#events.connected();
+    if (groupIds.length === 0 || endpoint === undefined) {
       return;
     }
-    try {
-      const { groups } = await this.#events.status(endpoint, groupIds);
-      const members = groups.flatMap(({ configuration }) => configuration?.members ?? []);
-      this.#fallback = { endpoint, members: members.filter(hasAddress) };
-    } catch {
-      if (!this.#isClosed && this.#events.connected() === undefined) {
-        this.#events.onMembers(this.#fallback?.members ?? []);
+    this.#isAskingForFallbacks = true;
+    // The next refresh retries.
+    const reply = await this.#events.status(endpoint, new Set(groupIds)).catch(() => null);
+    this.#isAskingForFallbacks = false;
+    for (const { groupId, configuration } of reply?.groups ?? []) {
+      if (configuration !== undefined && this.#fallbacks.has(groupId)) {
+        this.#fallbacks.set(groupId, configuration.members.filter(hasAddress));
       }
     }
   }
