@@ -29,10 +29,10 @@ async function usedCluster(replicas: number[]) {
   return {
     app,
     droppedFiles: () => readdirSync(join(dataDir, "dropped"), { recursive: true }).join(),
-    deleteRecord: () => rmSync(join(groupDir, "group.json")),
-    deleteSegment: () => {
+    remove: (name: string) => {
       const files = readdirSync(groupDir, { recursive: true, encoding: "utf8" });
-      rmSync(join(groupDir, files.filter((file) => file.endsWith(SEGMENT)).toSorted()[1]!));
+      const [, segment] = files.filter((file) => file.endsWith(SEGMENT)).toSorted();
+      rmSync(join(groupDir, name === "segment" ? segment! : name), { recursive: true });
     },
     /** Recovers node 1 after the loss of node 3. */
     recover: async (action: string) => {
@@ -55,28 +55,32 @@ test("a group of an application's kind starts empty on a node that it has moved 
   expect(droppedFiles()).toContain(SEGMENT);
 });
 
-test.for(["intact", "lost"])(
-  "a group whose only log is corrupt starts empty if its record is %s",
-  async (record) => {
-    const { app, recover, deleteRecord, deleteSegment, droppedFiles } = await usedCluster([1]);
-    await app.stop();
-    deleteSegment();
-    if (record === "lost") {
-      deleteRecord();
-    }
+test.for([
+  { files: ["segment"] },
+  { files: ["segment", "group.json"] },
+  { files: ["segment", "status"] },
+  { files: ["log", "status"] },
+])("a group starts empty if its only replica lacks $files", async ({ files }) => {
+  const { app, recover, remove, droppedFiles } = await usedCluster([1]);
+  const { incarnation } = app.nodes[0]!.raft.group(GROUP)!;
+  await app.stop();
+  files.forEach(remove);
 
-    expect(await (await recover("restart")).increment(GROUP)).toBe(1);
-    expect(droppedFiles()).toContain(SEGMENT);
-  },
-);
+  const survivors = await recover("restart");
+  expect(await survivors.increment(GROUP)).toBe(1);
+  // A write to the lost incarnation would be dropped when the group is emptied.
+  expect(survivors.nodes[0]!.raft.group(GROUP)!.incarnation).toBeGreaterThan(incarnation);
+  expect(droppedFiles()).toContain(files[0] === "log" ? "group.json" : SEGMENT);
+});
 
 test.for([
+  { action: "leave", replicas: [1] },
   { action: "force", replicas: [1, 3] },
   { action: "leave", replicas: [1, 2, 3] },
 ])("a replica whose record is lost continues on $replicas", async ({ action, replicas }) => {
-  const { app, recover, deleteRecord } = await usedCluster(replicas);
+  const { app, recover, remove } = await usedCluster(replicas);
   await app.stop();
-  deleteRecord();
+  remove("group.json");
 
   expect(await (await recover(action)).increment(GROUP)).toBe(WRITES + 1);
 });

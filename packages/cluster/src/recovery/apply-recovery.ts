@@ -107,9 +107,9 @@ async function recoverGroup(
   { groupId, action, entry, nextEntry, began, problem, retainedIndex = 0 }: GroupPlan,
   dropped: DroppedFiles,
 ): Promise<void> {
-  // Otherwise the entry changes later, and the node then sets the files of an emptied group aside.
+  // Otherwise the entry changes after the node has started.
   const writesEntry = plan.consensus === undefined;
-  const isReplaced = (action.kind === "restart" && writesEntry) || action.kind === "elsewhere";
+  const isReplaced = action.kind === "restart" || action.kind === "elsewhere";
   if (isReplaced && problem !== null && (nextEntry ?? entry)?.members.includes(plan.nodeId)) {
     await dropped.move(groupId);
   }
@@ -137,17 +137,17 @@ async function recoverGroup(
       );
     });
   }
+  if (nextEntry === null || plan.metadata === null) {
+    return;
+  }
   const records = new GroupRecords(data, nodeFileSystem);
-  // Without a record, the node would not follow the later change of the entry.
-  const needsRecord = !isReplaced && (writesEntry || (await records.readOne(groupId)) === null);
-  if (needsRecord && nextEntry !== null && plan.metadata !== null) {
-    // A starting node replays old metadata. With a later revision in its record, it does not follow the old members.
-    const revision = plan.metadata.revision + 1;
-    if (began !== null) {
-      await records.write(groupId, { entry: nextEntry, revision, phase: "here", began });
-    } else if (action.kind === "restart" && problem !== null) {
-      await records.write(groupId, { entry, revision, phase: "left", began: [] });
-    }
+  // A starting node replays old metadata. With a later revision in its record, it does not follow the old members.
+  const revision = plan.metadata.revision + 1;
+  if (action.kind === "restart" && !writesEntry && problem !== null) {
+    // The lost incarnation must not start again and accept writes before the entry changes.
+    await records.write(groupId, { entry, revision, phase: "left", began: [] });
+  } else if (!isReplaced && began !== null && (writesEntry || !(await records.readOne(groupId)))) {
+    await records.write(groupId, { entry: nextEntry, revision, phase: "here", began });
   }
 }
 

@@ -286,7 +286,8 @@ class Planner {
     }
     const kept = (action.kind === "force" ? voters : members).filter((id) => this.#isKept(id));
     const nextEntry = this.#nextEntry(groupId, entry, action, kept);
-    const began = local === null ? null : (record?.began ?? []);
+    const began =
+      local === null ? null : record?.entry ? record.began : this.#lostStart(local.force);
     return { groupId, action, entry, nextEntry, began, problem, ...this.#retained.get(groupId) };
   }
 
@@ -420,6 +421,13 @@ class Planner {
     return record?.entry
       ? record.began
       : (entry.founders ?? []).map((nodeId) => ({ nodeId, host: "", port: 0 }));
+  }
+
+  /** The initial members for a record that is lost. A log needs them only until its first configuration entry. */
+  #lostStart({ before, lastIndex }: Force): readonly Member[] {
+    const voters = replicasOf(before);
+    const kept = this.#request.keep.filter(({ nodeId }) => voters.includes(nodeId));
+    return before.index === 0 && lastIndex > 0 && kept.length === voters.length ? kept : [];
   }
 
   /** A stopped node cannot know whether a witness would vote. */
