@@ -286,8 +286,7 @@ class Planner {
     }
     const kept = (action.kind === "force" ? voters : members).filter((id) => this.#isKept(id));
     const nextEntry = this.#nextEntry(groupId, entry, action, kept);
-    const began =
-      local === null ? null : record?.entry ? record.began : this.#lostStart(local.force);
+    const began = local && (record?.entry ? record.began : this.#lostStart(local.force));
     return { groupId, action, entry, nextEntry, began, problem, ...this.#retained.get(groupId) };
   }
 
