@@ -286,7 +286,7 @@ class Planner {
     }
     const kept = (action.kind === "force" ? voters : members).filter((id) => this.#isKept(id));
     const nextEntry = this.#nextEntry(groupId, entry, action, kept);
-    const began = local && (record?.entry ? record.began : this.#lostStart(local.force));
+    const began = local && (record?.entry ? record.began : this.#lostStart(local.force, members));
     return { groupId, action, entry, nextEntry, began, problem, ...this.#retained.get(groupId) };
   }
 
@@ -422,11 +422,14 @@ class Planner {
       : (entry.founders ?? []).map((nodeId) => ({ nodeId, host: "", port: 0 }));
   }
 
-  /** The initial members for a record that is lost. A log needs them only until its first configuration entry. */
-  #lostStart({ before, lastIndex }: Force): readonly Member[] {
+  /**
+   * The initial members for a record that is lost. A log needs them only until its first configuration entry. If `members` has
+   * others, the log may be that of a node that is joining again.
+   */
+  #lostStart({ before, lastIndex }: Force, members: readonly number[]): readonly Member[] {
     const voters = replicasOf(before);
     const kept = this.#request.keep.filter(({ nodeId }) => voters.includes(nodeId));
-    return before.index === 0 && lastIndex > 0 && kept.length === voters.length ? kept : [];
+    return before.index === 0 && lastIndex > 0 && kept.length === members.length ? kept : [];
   }
 
   /** A stopped node cannot know whether a witness would vote. */

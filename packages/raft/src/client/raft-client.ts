@@ -173,10 +173,8 @@ export class RaftClient {
         onStatus: (reply) => this.#watch.note(reply),
         onSilent: (link) => void this.#names.check(link),
         isAbandoned: (group) => this.#watch.isAbandoned(group),
-        onSearch: (groupId) => {
-          this.#watch.onSearch(groupId);
-          void this.#names.spread();
-        },
+        onSearch: () => void this.#names.spread(),
+        onNoMember: (groupId) => this.#watch.onNoMember(groupId),
         onUnknownMembers: (groupId) => this.#watch.onUnknownMembers(groupId),
         membersOf: (groupId) => this.#watch.membersOf(groupId),
         locate: (groupId) => this.#locate(groupId),

@@ -44,7 +44,7 @@ function readAfter(ageMs: number, fail: (node: ScriptedNode) => unknown): Scenar
     assertValue(await kv.get("key", { stale: true }), "value");
     await sleep(ageMs);
     await fail(first);
-    assertValue(await kv.get("key", { stale: true, timeoutMs: 3000 }), "value");
+    assertValue(await kv.get("key", { stale: true, timeoutMs: 5000 }), "value");
   });
 }
 

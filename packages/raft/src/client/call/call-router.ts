@@ -37,7 +37,9 @@ export interface NodeKnowledge {
   /** See `MemberWatch.isAbandoned`. */
   isAbandoned?(group: GroupStatus): boolean;
   /** A round of a leader search is starting. */
-  onSearch(groupId: number): void;
+  onSearch(): void;
+  /** See `MemberWatch.onNoMember`. */
+  onNoMember?(groupId: number): void;
   /** See `MemberWatch.onUnknownMembers`. */
   onUnknownMembers?(groupId: number): void;
   /** Returns the link names of the group's members, or null if they are unknown. */
@@ -72,7 +74,8 @@ export class CallRouter implements CallOwner {
       onStatus: (reply) => nodes.onStatus(reply),
       onSilent: (link) => nodes.onSilent(link),
       isAbandoned: (group) => nodes.isAbandoned?.(group) === true,
-      onRound: (groupId) => nodes.onSearch(groupId),
+      onRound: () => nodes.onSearch(),
+      onNoMember: (groupId) => nodes.onNoMember?.(groupId),
       onLeader: (route, link) => this.#onLeader(route, links.mostDirect(link)),
       onMembers: (route, members) => this.#onMembers(route, members),
       locate: (groupId) => nodes.locate(groupId),

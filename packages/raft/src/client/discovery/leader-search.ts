@@ -21,7 +21,9 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   /** See `MemberWatch.isAbandoned`. */
   isAbandoned?(group: GroupStatus): boolean;
   /** A round of queries is about to start. */
-  onRound(groupId: number): void;
+  onRound(): void;
+  /** No node that serves the group has responded in a round. */
+  onNoMember(groupId: number): void;
   /** The leader was found, so waiting calls can proceed. */
   onLeader(route: GroupRoute, link: Link): void;
   /** No leader was found, but these nodes host the group. */
@@ -80,6 +82,9 @@ export class LeaderSearch {
         this.#events.onLeader(route, leader);
         return;
       }
+      if (members.length === 0) {
+        this.#events.onNoMember(route.groupId);
+      }
       if (!isNowhere) {
         hadGroupMs = performance.now();
         this.#events.onMembers(route, members);
@@ -137,7 +142,7 @@ export class LeaderSearch {
    * reported. If a stale leader responds first, its NOT_LEADER hint leads to the newer one.
    */
   #askAll(route: GroupRoute, startMs: number): Promise<Findings> {
-    this.#events.onRound(route.groupId);
+    this.#events.onRound();
     const links = this.#events.links();
     const endMs = performance.now() + PROBE_TIMEOUT_MS;
     const timeoutMs = (): number =>

@@ -44,7 +44,6 @@ export class MemberWatch {
   #orphans = new Set<number>();
   /** The members that a connected node has named, for the groups that `#membersOf` lacks. See `onUnknownMembers`. */
   readonly #fallbacks = new Map<number, readonly MemberAddress[]>();
-  #isAskingForFallbacks = false;
 
   constructor(events: MemberWatchEvents, refreshMs: number) {
     this.#events = events;
@@ -63,15 +62,16 @@ export class MemberWatch {
 
   /**
    * Called when a read goes to any connected node. A client that reads only from replicas does not search for a leader, but must
-   * outlive its endpoints too. It uses the other members only in a search, because they would draw its reads away from its node.
+   * outlive its endpoints too.
    */
   onUnknownMembers(groupId: number): void {
-    if (!this.#fallbacks.has(groupId) && !this.#isAskingForFallbacks) {
-      void this.#askForFallbacks();
+    if (!this.#fallbacks.has(groupId)) {
+      void this.#askForFallbacks([groupId]);
     }
   }
 
-  onSearch(groupId: number): void {
+  /** Adds the fallbacks after a search has reached no member. Any earlier, they would draw the reads away from a healthy endpoint. */
+  onNoMember(groupId: number): void {
     const members = this.#fallbacks.get(groupId);
     if (members !== undefined) {
       this.#events.onMembers(members);
@@ -151,22 +151,15 @@ export class MemberWatch {
     }
     this.#forgetGroups(new Map([...responded, ...(await this.#ask(others, groupIds))]));
     this.#forget();
-    await this.#askForFallbacks();
+    await this.#askForFallbacks([...this.#fallbacks.keys()]);
   }
 
-  /** Never rejects. */
-  async #askForFallbacks(): Promise<void> {
-    const routes = [...this.#events.routes()];
-    const groupIds = routes.map(({ groupId }) => groupId).filter((id) => !this.#membersOf.has(id));
+  /** Never rejects. The next refresh retries. */
+  async #askForFallbacks(groupIds: readonly number[]): Promise<void> {
     groupIds.forEach((id) => this.#fallbacks.set(id, this.#fallbacks.get(id) ?? []));
-    const endpoint = this.#events.connected();
-    if (groupIds.length === 0 || endpoint === undefined) {
-      return;
-    }
-    this.#isAskingForFallbacks = true;
-    // The next refresh retries.
-    const reply = await this.#events.status(endpoint, new Set(groupIds)).catch(() => null);
-    this.#isAskingForFallbacks = false;
+    const endpoint = groupIds.length === 0 ? undefined : this.#events.connected();
+    const reply =
+      endpoint && (await this.#events.status(endpoint, new Set(groupIds)).catch(() => null));
     for (const { groupId, configuration } of reply?.groups ?? []) {
       if (configuration !== undefined && this.#fallbacks.has(groupId)) {
         this.#fallbacks.set(groupId, configuration.members.filter(hasAddress));
