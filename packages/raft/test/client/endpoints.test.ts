@@ -348,7 +348,11 @@ test("a node reports the location of a group that it does not host", async () =>
   const client = clientOf([one]);
   assert.equal(await servedBy(client, 1), 1);
   const ids = client.stream(
-    { command: STREAM, encode: () => {}, decode: (body, at) => body.readUInt32BE(at) },
+    {
+      command: STREAM,
+      encode: () => {},
+      decode: (body: Buffer, at: number) => body.readUInt32BE(at),
+    },
     7,
     () => null,
     { anyMember: true },
@@ -396,4 +400,24 @@ test("a call waits for a group that is assigned to a node but not yet open", asy
   await assert.rejects(servedBy(client, 8), { code: "DT_RAFT_GROUP_NOT_FOUND" });
   await addGroup(server, 7);
   assert.equal(await served, 1);
+});
+
+test("a stream from any member returns to its only endpoint after a connection reset", async () => {
+  const { follower } = await startNamedPair();
+  const [port = 0] = await freePorts(1);
+  const endpoint = { host: "127.0.0.1", port };
+  const relay = await Relay.start(endpoint, loopback(follower));
+  const client = clientOf([endpoint], undefined, 600_000);
+  await client.connectTo(endpoint);
+  const method = {
+    command: STREAM,
+    encode: () => {},
+    decode: (body: Buffer, at: number) => body.readUInt32BE(at),
+  };
+  const stream = client.stream(method, 1, () => null, { anyMember: true });
+  assert.equal((await stream.next()).value, follower.nodeId);
+  // The response to the client's own query for the members precedes this one.
+  await client.status(endpoint);
+  relay.reset();
+  assert.equal((await stream.next()).value, follower.nodeId);
 });
