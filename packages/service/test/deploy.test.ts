@@ -120,12 +120,10 @@ describe("a service with a database", NEEDS_SQLITE, () => {
     const calls = load(client);
     await cluster.deploy(V1);
     const count = await calls.stop();
-    // With effects, a version without the applied migrations is a worse leader.
-    await until("the switch", () =>
-      [1, 2, 3].every(
-        (id) => (cluster.group(id)?.stateMachine.acceptsSuccessor?.([]) ?? true) === false,
-      ),
-    );
+    // Until then, a node could replay a logged input with the changed write.
+    for (const node of cluster.nodes.values()) {
+      await node.ready({ ...TIMEOUT, upgraded: true });
+    }
     await cluster.deploy(V2);
     await cluster.replace(3, 4, V2);
     await cluster.lead(4);
