@@ -421,3 +421,27 @@ test("a stream from any member returns to its only endpoint after a connection r
   relay.reset();
   assert.equal((await stream.next()).value, follower.nodeId);
 });
+
+test("a read from any member of a removed group fails as not found while a member is down", async () => {
+  const members = (await namedMembers()).map((member) => ({ ...member, ...loopback(member) }));
+  const [own] = members;
+  assert.ok(own !== undefined);
+  const server = await startNode(own, [1], own, members);
+  const client = clientOf([own], undefined, 600_000);
+  await client.connectTo(own);
+  const options = { idempotent: true, anyMember: true };
+  const read = () =>
+    client.call(
+      COUNT,
+      1,
+      () => {},
+      null,
+      () => null,
+      options,
+    );
+  await read();
+  // The response to the client's own query for the members precedes this one.
+  await client.status(own);
+  await server.removeGroup(1);
+  await assert.rejects(read(), { code: "DT_RAFT_GROUP_NOT_FOUND" });
+});

@@ -22,7 +22,7 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   isAbandoned?(group: GroupStatus): boolean;
   /** A round of queries is about to start. */
   onRound(): void;
-  /** No node that serves the group has responded in a round. */
+  /** No node that serves the group has responded in a round, but not all nodes have denied having it. */
   onNoMember(groupId: number): void;
   /** The leader was found, so waiting calls can proceed. */
   onLeader(route: GroupRoute, link: Link): void;
@@ -82,13 +82,11 @@ export class LeaderSearch {
         this.#events.onLeader(route, leader);
         return;
       }
-      if (members.length === 0) {
-        this.#events.onNoMember(route.groupId);
-      }
       if (!isNowhere) {
         hadGroupMs = performance.now();
         this.#events.onMembers(route, members);
         if (members.length === 0) {
+          this.#events.onNoMember(route.groupId);
           void this.#locateMeanwhile(route);
         }
       } else {
