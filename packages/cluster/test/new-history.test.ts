@@ -410,6 +410,25 @@ test("a client follows restores of a recovered cluster, whose revisions stay nea
   expect(distance).toBeLessThan(1e12);
 });
 
+test("a client that meets a restored node leaves the original with the same id at once", async () => {
+  const site = await Site.start(1);
+  await site.tree().put("first", "1");
+  await site.stop();
+  const restored = new Site(await newMembers(1));
+  const { members } = restored;
+  const dataDir = restored.dataDir(1);
+  await saveBackup(`${dataDir}.backup`, { dataDirs: [site.dataDir(1)] });
+  await restoreBackup(`${dataDir}.backup`, { clusterId: "shop", nodeId: 1, members, dataDir });
+  await site.start(1);
+  const client = site.client([...site.members, ...members]);
+  const watch = await site.tree(1, client).watch("later");
+
+  await restored.start(1);
+  await client.connectTo(members[0]!);
+  await site.tree().put("later", "abandoned");
+  await expect(watch.next()).rejects.toMatchObject({ code: "DT_KV_COMPACTED" });
+});
+
 test("a survivor whose snapshot has discarded writes stops, and acknowledges nothing", async () => {
   const site = await Site.start(3, {
     group: { ...QUICK, snapshotTailEntries: 0, snapshotKeep: 1 },

@@ -206,7 +206,7 @@ export class Links {
     return nodeId;
   }
 
-  /** Closes all connections at once. The links then reconnect. */
+  /** Closes all connections without draining, because an abandoned node can have the id of a restored one. The links then reconnect. */
   reconnect(): void {
     for (const { client } of [...this.all(), ...this.#leaving]) {
       void client.closeConnections({ drainMs: 0 });
