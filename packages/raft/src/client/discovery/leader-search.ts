@@ -22,7 +22,7 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   isAbandoned?(group: GroupStatus): boolean;
   /** A round of queries is about to start. */
   onRound(): void;
-  /** No node that serves the group has responded in a round, but not all nodes have denied having it. */
+  /** A round has reached no node that serves the group. Not called if all nodes report that they do not host it. */
   onNoMember(groupId: number): void;
   /** The leader was found, so waiting calls can proceed. */
   onLeader(route: GroupRoute, link: Link): void;
