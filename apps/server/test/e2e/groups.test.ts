@@ -118,6 +118,29 @@ test("a node tells clients the location of a group that it does not host", async
   expect(await new KvClient(raft, { groupId }).put("a", "1")).toBe(1);
 });
 
+test("a client learns that a group was removed while a member is down, but only from a node with a quorum", async () => {
+  const cluster = await scratchCluster();
+  const clients = clientsOf(cluster);
+  const [one, two, three] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
+  const { groupId } = await clients.groups.add({ kind: "tree", members: [1, 3] });
+  const tree = clients.tree(groupId);
+  await tree.put("a", "1");
+  const watch = await tree.watch("a", { replica: true });
+  const ended = new Promise((resolve) => watch.onChange(() => {}).onEnd(resolve));
+  await three.kill("SIGKILL");
+  await clients.groups.remove(groupId);
+  expect(await ended).toMatchObject({ code: "DT_RAFT_GROUP_NOT_FOUND" });
+  await expect(tree.get("a", { stale: true })).rejects.toMatchObject({
+    code: "DT_RAFT_GROUP_NOT_FOUND",
+  });
+
+  await untilReported([one], groupId, undefined);
+  await two.kill("SIGKILL");
+  const codeOfRead = () =>
+    tree.get("a", { stale: true, timeoutMs: 1000 }).catch(({ code }: { code: string }) => code);
+  await expect.poll(codeOfRead, { timeout: TIMEOUT_MS }).toBe("DT_RAFT_NO_LEADER");
+});
+
 test("an application registers its own group kind, which keeps its state across a restart", async () => {
   const program = fileURLToPath(new URL("counter-server.kit.js", import.meta.url));
   const cluster = await scratchCluster({ program });

@@ -7,7 +7,13 @@ import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { SeenEntry } from "../groups/next-step.ts";
 import { Spread } from "../placement/spread.ts";
 import { decodeTopology, NO_TOPOLOGY, TOPOLOGY, type Topology } from "../zones/labels.ts";
-import { decodeGroupEntry, groupIdOf, GROUPS, type ListedGroup } from "./group-entry.ts";
+import {
+  decodeGroupEntry,
+  groupIdOf,
+  GROUPS,
+  isDeletedPartition,
+  type ListedGroup,
+} from "./group-entry.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
 import { validEntry, wantedGroups } from "./valid-groups.ts";
 import { countReplicas, wantedReplicasIn } from "./wanted-replicas.ts";
@@ -92,6 +98,23 @@ export class LocalMetadata implements MetadataSource {
     return entry?.state === "wanted"
       ? members.filter(({ nodeId }) => entry.members.includes(nodeId))
       : [];
+  }
+
+  /** Like `locate`, but null for a removed group. A group may be added again, so an outdated replica does not report that. */
+  async locateOrRemoved(groupId: number): Promise<readonly Member[] | null> {
+    const entry = () => validEntry(this.entries().get(groupId));
+    if (isDeletedPartition(entry())) {
+      return null;
+    }
+    const isRemoved =
+      entry()?.state === "removed" &&
+      (await new Promise<boolean>((resolve) =>
+        this.confirm(
+          () => resolve(entry()?.state === "removed"),
+          () => resolve(false),
+        ),
+      ));
+    return isRemoved ? null : this.locate(groupId);
   }
 
   groups(): ListedGroup[] {

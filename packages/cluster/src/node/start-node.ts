@@ -11,7 +11,6 @@ import {
   RaftServer,
   resolveGroupOptions,
   type Logger,
-  type Member,
   type RaftError,
   type RaftGroup,
   type ServedGroup,
@@ -51,7 +50,7 @@ import { MemberWatch } from "../health/member-watch.ts";
 import { NodeHealth } from "../health/node-health.ts";
 import { canRebuild, isRepair } from "../health/repair-policy.ts";
 import { Scrubber } from "../health/scrubber.ts";
-import { GROUPS, isDeletedPartition } from "../metadata/group-entry.ts";
+import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
 import { BUILT_IN_KINDS, CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { finishResizes } from "../placement/finish-resizes.ts";
@@ -342,10 +341,7 @@ class NodeHost {
     const acl = this.#serveTrees(config);
     const source = new LocalMetadata(group, stateMachine);
     this.#metadata = source;
-    const locate = (groupId: number): readonly Member[] => source.locate(groupId);
-    addLocateCommand(raft.rpc.commands, (id) =>
-      isDeletedPartition(source.entries().get(id)?.entry) ? null : locate(id),
-    );
+    addLocateCommand(raft.rpc.commands, (id) => source.locateOrRemoved(id));
     const groupsLogger = node.loggerFor("groups");
     const reconciler = this.#followMetadata(config, source, abandonment, groupsLogger);
     onChange(stateMachine.directory, ACL_ROOT, () => guard.renew());
@@ -421,7 +417,7 @@ class NodeHost {
       leaderTasks,
       health,
       underReplicated,
-      locate,
+      locate: (groupId) => source.locate(groupId),
       labelsOf: (id) => labelsOf(id === nodeId ? labels : source.topology().nodes.get(id)),
       advertisedBy: (member) => announcer.advertisedBy(member),
       failureDomains: () => source.failureDomains(),

@@ -9,17 +9,17 @@ const DELETED = "DT_RAFT_GROUP_NOT_FOUND";
 /**
  * Lets a node tell clients the location of groups that it does not host. `table` is the command
  * table of group 0. `find` returns a group's members, none if the group is unknown, or null if it is
- * deleted for good. The request is a u32 group id, and the response is a MemberSet.
+ * certainly removed. The request is a u32 group id, and the response is a MemberSet.
  */
 export function addLocateCommand(
   table: CommandTable,
-  find: (groupId: number) => readonly Member[] | null,
+  find: (groupId: number) => readonly Member[] | null | Promise<readonly Member[] | null>,
 ): void {
-  table.on(LOCATE_COMMAND, (request, body, start, end) => {
+  table.on(LOCATE_COMMAND, async (request, body, start, end) => {
     const groupId = end - start < 4 ? 0 : body.readUInt32BE(start);
-    const members = find(groupId);
+    const members = await find(groupId);
     if (members === null) {
-      throw new ServiceError(Status.invalid, DELETED, `group ${groupId} was deleted`);
+      throw new ServiceError(Status.invalid, DELETED, `group ${groupId} was removed`);
     }
     request.reply(encodeMembers, members);
   });
