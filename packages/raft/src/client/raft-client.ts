@@ -174,8 +174,8 @@ export class RaftClient {
         onSilent: (link) => void this.#names.check(link),
         isAbandoned: (group) => this.#watch.isAbandoned(group),
         onSearch: () => void this.#names.spread(),
-        onNoMember: (groupId) => this.#watch.onNoMember(groupId),
-        onUnknownMembers: (groupId) => this.#watch.onUnknownMembers(groupId),
+        onNoMember: () => this.#watch.onNoMember(),
+        onUnknownMembers: () => this.#watch.trackNodes(),
         membersOf: (groupId) => this.#watch.membersOf(groupId),
         locate: (groupId) => this.#locate(groupId),
       },
@@ -377,6 +377,7 @@ export class RaftClient {
   async connectTo(endpoint: Endpoint, signal?: AbortSignal): Promise<Channel> {
     const { client } = this.#links.hold(endpoint);
     await client.connect(signal === undefined ? {} : { signal });
+    this.#watch.trackNodes();
     return client;
   }
 
@@ -432,7 +433,7 @@ export class RaftClient {
     return !signal.aborted;
   }
 
-  /** Asks connected nodes where a group is hosted; null if it was deleted. Nodes of older versions do not support this request. */
+  /** Asks connected nodes where a group is hosted; null if it was removed. Nodes of older versions do not support this request. */
   async #locate(groupId: number): Promise<Endpoint[] | null> {
     const results = await Promise.allSettled(
       this.#links

@@ -34,6 +34,7 @@ import { STATUS_COMMAND, SNAPSHOT_COMMAND } from "./wire/commands.ts";
 import { PreferredLeaders } from "../node/admin/preferred-leaders.ts";
 import { GroupShutdown } from "./group-shutdown.ts";
 import { type GroupHost, HostedGroup } from "./hosted-group.ts";
+import type { KnownNodes } from "../gen/raft.ts";
 import type { MemberLinksConfig } from "./peers/member-links.ts";
 import {
   checkMembers,
@@ -607,7 +608,16 @@ export class RaftServer {
       this.#config.zone,
     );
     const address = addressText(this.#self.address);
-    return { ...reply, wallMs: this.#clock.wallMs(), address };
+    const known = groupIds === null ? undefined : this.#knownNodes();
+    return { ...reply, wallMs: this.#clock.wallMs(), address, known };
+  }
+
+  /** Undefined until a group has started, because the result would replace the complete list that a client has. */
+  #knownNodes(): KnownNodes | undefined {
+    const others = this.transport.knownMembers();
+    return others.length === 0 && this.groups().length === 0
+      ? undefined
+      : { nodes: [{ ...this.#self.address, nodeId: this.nodeId }, ...others] };
   }
 }
 

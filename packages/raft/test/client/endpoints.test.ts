@@ -429,19 +429,72 @@ test("a read from any member of a removed group fails as not found while a membe
   const server = await startNode(own, [1], own, members);
   const client = clientOf([own], undefined, 600_000);
   await client.connectTo(own);
-  const options = { idempotent: true, anyMember: true };
-  const read = () =>
-    client.call(
-      COUNT,
-      1,
-      () => {},
-      null,
-      () => null,
-      options,
-    );
-  await read();
+  await readAnywhere(client, 1);
   // The response to the client's own query for the members precedes this one.
   await client.status(own);
   await server.removeGroup(1);
-  await assert.rejects(read(), { code: "DT_RAFT_GROUP_NOT_FOUND" });
+  await assert.rejects(readAnywhere(client, 1), { code: "DT_RAFT_GROUP_NOT_FOUND" });
+});
+
+function readAnywhere(client: RaftClient, groupId: number): Promise<number> {
+  const decode = (body: Buffer, at: number): number => body.readUInt32BE(at);
+  return client.call(COUNT, groupId, () => {}, null, decode, { idempotent: true, anyMember: true });
+}
+
+/** Group 1 is on both nodes, and group 7 only on node 2. */
+async function startUnevenPair() {
+  const [one, two] = (await namedMembers()).map((member) => ({ ...member, ...loopback(member) }));
+  assert.ok(one !== undefined && two !== undefined);
+  const first = await startNode(one, [1], one, [one, two]);
+  await startNode(two, [1, 7], two, [one, two]);
+  return { one, first };
+}
+
+test("a client that has made no call survives the loss of its only endpoint", async () => {
+  const { one, first } = await startUnevenPair();
+  const client = clientOf([one], undefined, 600_000);
+  await client.connectTo(one);
+  // The response to the client's own query for the nodes precedes this one.
+  await client.status(one);
+  assert.equal(client.endpoints().length, 1);
+  await first.close(0);
+  assert.equal(await readAnywhere(client, 1), 2);
+});
+
+test("a client that has read one group reaches another after the loss of its only endpoint", async () => {
+  const { one, first } = await startUnevenPair();
+  const client = clientOf([one], undefined, 600_000);
+  await client.status(one);
+  assert.equal(await readAnywhere(client, 1), 1);
+  await client.status(one);
+  await first.close(0);
+  assert.equal(await readAnywhere(client, 7), 2);
+});
+
+test("a client keeps its list of nodes while its endpoint has started no group", async () => {
+  const { one, first } = await startUnevenPair();
+  const client = clientOf([one], undefined, 600_000);
+  await client.connectTo(one);
+  await client.status(one);
+  await first.removeGroup(1);
+  await assert.rejects(readAnywhere(client, 8), { code: "DT_RAFT_GROUP_NOT_FOUND" });
+  await first.close(0);
+  assert.equal(await readAnywhere(client, 7), 2);
+});
+
+test("a late report that a group was removed fails only the calls that preceded it", async () => {
+  const [one, two] = (await namedMembers()).map((member) => ({ ...member, ...loopback(member) }));
+  assert.ok(one !== undefined && two !== undefined);
+  const server = await startNode(one, []);
+  const report = Promise.withResolvers<null>();
+  let queries = 0;
+  addLocateCommand(server.rpc.commands, () => (++queries === 1 ? report.promise : []));
+  const client = clientOf([one, two]);
+  const early = servedBy(client, 7);
+  await until("the client asks for the location", () => queries > 0);
+  const late = servedBy(client, 7);
+  report.resolve(null);
+  await assert.rejects(early, { code: "DT_RAFT_GROUP_NOT_FOUND" });
+  await addGroup(server, 7);
+  assert.equal(await late, 1);
 });

@@ -39,9 +39,9 @@ export interface NodeKnowledge {
   /** A round of a leader search is starting. */
   onSearch(): void;
   /** See `MemberWatch.onNoMember`. */
-  onNoMember?(groupId: number): void;
-  /** See `MemberWatch.onUnknownMembers`. */
-  onUnknownMembers?(groupId: number): void;
+  onNoMember?(): void;
+  /** A read goes to any connected node, without a search. */
+  onUnknownMembers?(): void;
   /** Returns the link names of the group's members, or null if they are unknown. */
   membersOf(groupId: number): ReadonlySet<string> | null;
   /** Asks the known nodes for the location of a group that they do not host. Never rejects. */
@@ -75,7 +75,7 @@ export class CallRouter implements CallOwner {
       onSilent: (link) => nodes.onSilent(link),
       isAbandoned: (group) => nodes.isAbandoned?.(group) === true,
       onRound: () => nodes.onSearch(),
-      onNoMember: (groupId) => nodes.onNoMember?.(groupId),
+      onNoMember: () => nodes.onNoMember?.(),
       onLeader: (route, link) => this.#onLeader(route, links.mostDirect(link)),
       onMembers: (route, members) => this.#onMembers(route, members),
       locate: (groupId) => nodes.locate(groupId),
@@ -257,7 +257,7 @@ export class CallRouter implements CallOwner {
   #membersOf({ groupId }: GroupRoute): ReadonlySet<string> | null {
     const members = this.#nodes.membersOf(groupId);
     if (members === null) {
-      this.#nodes.onUnknownMembers?.(groupId);
+      this.#nodes.onUnknownMembers?.();
     }
     return members;
   }

@@ -23,12 +23,12 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   /** A round of queries is about to start. */
   onRound(): void;
   /** A round has reached no node that serves the group. Not called if all nodes report that they do not host it. */
-  onNoMember(groupId: number): void;
+  onNoMember(): void;
   /** The leader was found, so waiting calls can proceed. */
   onLeader(route: GroupRoute, link: Link): void;
   /** No leader was found, but these nodes host the group. */
   onMembers(route: GroupRoute, links: readonly Link[]): void;
-  /** Called when no reachable node serves the group. Resolves with the nodes that reportedly do, or null if it was deleted. */
+  /** Called when no reachable node serves the group. Resolves with the nodes that reportedly do, or null if it was removed. */
   locate(groupId: number): Promise<readonly Endpoint[] | null>;
   /** The waiter's deadline has passed. */
   onExpired(waiter: LeaderWaiter): void;
@@ -86,7 +86,7 @@ export class LeaderSearch {
         hadGroupMs = performance.now();
         this.#events.onMembers(route, members);
         if (members.length === 0) {
-          this.#events.onNoMember(route.groupId);
+          this.#events.onNoMember();
           void this.#locateMeanwhile(route);
         }
       } else {
@@ -111,13 +111,17 @@ export class LeaderSearch {
     route.isSearching = false;
   }
 
-  /** A known node that is down must not hide that a group has moved or was deleted. The search does not wait, because that node may be silent. */
+  /** A known node that is down must not hide that a group has moved or was removed. The search does not wait, because that node may be silent. */
   async #locateMeanwhile(route: GroupRoute): Promise<void> {
+    // The group may be added again before a later call starts.
+    const waiters = [...route.waiting];
     const endpoints = await this.#events.locate(route.groupId);
     if (!this.#isClosed) {
       endpoints?.forEach((endpoint) => this.#events.onNode(endpoint));
-      for (const call of endpoints === null ? route.takeWaiting() : []) {
-        this.#events.onNoGroup(call);
+      for (const waiter of endpoints === null ? waiters : []) {
+        if (route.waiting.delete(waiter)) {
+          this.#events.onNoGroup(waiter);
+        }
       }
     }
   }

@@ -4,6 +4,7 @@ import type { GroupRoute } from "../call/client-call.ts";
 import type { Endpoint } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 import { startsHistory } from "../../core/history.ts";
+import { NO_GROUPS } from "../../transport/wire/status-codec.ts";
 
 export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;
@@ -42,8 +43,8 @@ export class MemberWatch {
   #suspects = new Set<string>();
   /** Groups that none of their members hosted at the last refresh. */
   #orphans = new Set<number>();
-  /** The members that a connected node has named, for the groups that `#membersOf` lacks. See `onUnknownMembers`. */
-  readonly #fallbacks = new Map<number, readonly MemberAddress[]>();
+  /** The cluster's nodes, as last reported. Null until the client first needs them. */
+  #nodes: readonly MemberAddress[] | null = null;
 
   constructor(events: MemberWatchEvents, refreshMs: number) {
     this.#events = events;
@@ -60,22 +61,16 @@ export class MemberWatch {
     return this.#membersOf.get(groupId)?.names ?? null;
   }
 
-  /**
-   * Called when a read goes to any connected node. A client that reads only from replicas does not search for a leader, but must
-   * outlive its endpoints too.
-   */
-  onUnknownMembers(groupId: number): void {
-    if (!this.#fallbacks.has(groupId)) {
-      void this.#askForFallbacks([groupId]);
+  /** Starts to track the cluster's nodes. A client that has not searched for a leader must outlive its endpoints too. */
+  trackNodes(): void {
+    if (this.#nodes === null) {
+      void this.#askForNodes();
     }
   }
 
-  /** Adds the fallbacks after a search has reached no member. Any earlier, they would draw the reads away from a healthy endpoint. */
-  onNoMember(groupId: number): void {
-    const members = this.#fallbacks.get(groupId);
-    if (members !== undefined) {
-      this.#events.onMembers(members);
-    }
+  /** Adds all nodes after a search has reached no member. Any earlier, they would draw replica reads away from a healthy endpoint. */
+  onNoMember(): void {
+    this.#events.onMembers(this.#nodes ?? []);
   }
 
   /** Whether a replica is in an earlier history of its group than a leader that the client has seen. */
@@ -104,6 +99,7 @@ export class MemberWatch {
   /** Updates the membership from a node's status. */
   note(reply: StatusReply): void {
     this.#events.onStatus(reply);
+    this.#nodes = reply.known?.nodes.filter(hasAddress) ?? this.#nodes;
     for (const group of reply.groups) {
       const { groupId, configuration, configurationIndex } = group;
       const known = this.#membersOf.get(groupId);
@@ -116,7 +112,6 @@ export class MemberWatch {
         this.#noteLeader(group);
       }
       const members = configuration.members.filter(hasAddress);
-      this.#fallbacks.delete(groupId);
       this.#membersOf.set(groupId, {
         index: configurationIndex,
         endpoints: members,
@@ -149,21 +144,20 @@ export class MemberWatch {
     for (const name of leaders.keys()) {
       others.delete(name);
     }
-    this.#forgetGroups(new Map([...responded, ...(await this.#ask(others, groupIds))]));
+    const responses = new Map([...responded, ...(await this.#ask(others, groupIds))]);
+    this.#forgetGroups(responses);
     this.#forget();
-    await this.#askForFallbacks([...this.#fallbacks.keys()]);
+    if (responses.size === 0 && this.#nodes !== null) {
+      await this.#askForNodes();
+    }
   }
 
   /** Never rejects. The next refresh retries. */
-  async #askForFallbacks(groupIds: readonly number[]): Promise<void> {
-    groupIds.forEach((id) => this.#fallbacks.set(id, this.#fallbacks.get(id) ?? []));
-    const endpoint = groupIds.length === 0 ? undefined : this.#events.connected();
-    const reply =
-      endpoint && (await this.#events.status(endpoint, new Set(groupIds)).catch(() => null));
-    for (const { groupId, configuration } of reply?.groups ?? []) {
-      if (configuration !== undefined && this.#fallbacks.has(groupId)) {
-        this.#fallbacks.set(groupId, configuration.members.filter(hasAddress));
-      }
+  async #askForNodes(): Promise<void> {
+    const endpoint = this.#events.connected();
+    if (endpoint !== undefined) {
+      this.#nodes ??= [];
+      await this.#ask(new Map([[addressText(endpoint), endpoint]]), NO_GROUPS);
     }
   }
 

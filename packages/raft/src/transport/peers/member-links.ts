@@ -167,6 +167,11 @@ export class MemberLinks {
     return queuedBytes > maxSendBufferBytes * BACKLOG_SHARE ? BACKLOG_WINDOW_BYTES : Infinity;
   }
 
+  /** The other members of all hosted groups. */
+  members(): Member[] {
+    return this.#links.flatMap(({ member, isGuest }) => (isGuest ? [] : member));
+  }
+
   /** The connected nodes, at the addresses that work. */
   reached(): Member[] {
     return this.#links.flatMap(({ member, client }) => (client.isConnected ? member : []));

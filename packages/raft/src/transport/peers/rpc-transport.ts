@@ -51,15 +51,17 @@ import { MEMBER_ROLE } from "../handshake/membership-check.ts";
 import { decodeMessageBody, encodeMessageBody, encodeWithTail } from "../wire/message-codec.ts";
 import { incarnationOf } from "../wire/message-tail.ts";
 import { Feature } from "../handshake/peer-features.ts";
-import { decodeLeaderHint, decodeStatusReply, encodeGroupIds } from "../wire/status-codec.ts";
+import {
+  decodeLeaderHint,
+  decodeStatusReply,
+  encodeGroupIds,
+  NO_GROUPS,
+} from "../wire/status-codec.ts";
 import { FRAME_OVERHEAD_BYTES } from "../server-check.ts";
 import { randomInt } from "node:crypto";
 import type { Clock } from "@dt/fiber";
 import { QuiescentGroups } from "../../node/quiesce/quiescent-groups.ts";
 import { GroupCommands } from "../typed/group-commands.ts";
-
-/** No group has this id. An empty set would request the status of all groups. */
-const NO_GROUPS: ReadonlySet<number> = new Set([0]);
 
 /**
  * The commands of a group whose log is under repair. It serves other members, and rejects every other request with a status and a
@@ -358,6 +360,11 @@ export class RpcTransport implements RaftTransport {
   /** @internal */
   get hasOneClock(): boolean {
     return this.#links.hasOneClock;
+  }
+
+  /** The other members of all hosted groups. @internal */
+  knownMembers(): Member[] {
+    return this.#links.members();
   }
 
   /**

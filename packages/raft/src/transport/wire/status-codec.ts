@@ -13,6 +13,9 @@ import {
 import type { Configuration } from "../../core/membership/membership.ts";
 import type { MemberRejection } from "../peers/member-rejections.ts";
 
+/** No group has this id. An empty set would request the status of all groups. */
+export const NO_GROUPS: ReadonlySet<number> = new Set([0]);
+
 /** Encodes the groups of a status request. An empty set requests all groups. */
 export function encodeGroupIds(writer: ByteWriter, groupIds: ReadonlySet<number>): void {
   for (const groupId of groupIds) {
