@@ -22,6 +22,7 @@ import { scratchCluster } from "./scratch.ts";
 const LOCATE_COMMAND = 69;
 
 interface Clients {
+  readonly raft: RaftClient;
   readonly groups: GroupAdmin;
   tree(groupId: number): KvClient;
 }
@@ -30,6 +31,7 @@ function clientsOf(cluster: Cluster): Clients {
   const raft = new RaftClient({ endpoints: cluster.nodes.slice(0, 3), timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   return {
+    raft,
     groups: new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS }),
     tree: (groupId) => new KvClient(raft, { groupId }),
   };
@@ -136,9 +138,13 @@ test("a client learns that a group was removed while a member is down, but only 
 
   await untilReported([one], groupId, undefined);
   await two.kill("SIGKILL");
-  const codeOfRead = () =>
-    tree.get("a", { stale: true, timeoutMs: 1000 }).catch(({ code }: { code: string }) => code);
-  await expect.poll(codeOfRead, { timeout: TIMEOUT_MS }).toBe("DT_RAFT_NO_LEADER");
+  await until("node 1 has no leader", async () => {
+    const { groups } = await clients.raft.status(one);
+    return groups.every(({ leaderId }) => leaderId === 0);
+  });
+  await expect(tree.get("a", { stale: true, timeoutMs: 2000 })).rejects.toMatchObject({
+    code: "DT_RAFT_NO_LEADER",
+  });
 });
 
 test("an application registers its own group kind, which keeps its state across a restart", async () => {

@@ -8,6 +8,8 @@ import type { KvResult } from "../state-machine.ts";
 export interface GroupHandle {
   /** The state machine that the group applies entries to. `addKvCommands` checks it against its argument. */
   readonly stateMachine?: unknown;
+  /** Distinguishes the group from others that had its id. Without it, a watch may resume in such a group and skip changes. */
+  readonly incarnation?: number | undefined;
   /** Why the group has stopped, or null or undefined while it runs. */
   readonly stopped?: unknown;
   /** Clients join puts only if `maxEntryBytes` is large enough. If it is omitted, there is no limit. */

@@ -83,6 +83,11 @@ export class MessageWriter {
     this.writer.u64(revision);
   }
 
+  source(id: number, incarnation: number, oldestRevision: number): void {
+    this.note(WatchItem.source, id, incarnation);
+    this.writer.u64(oldestRevision);
+  }
+
   bookmark(revision: number): void {
     this.writer.u8(WatchItem.bookmark);
     this.writer.u64(revision);

@@ -14,6 +14,7 @@ import {
   readWatchOps,
   WATCH_INITIAL,
   WATCH_REASON,
+  WATCH_SOURCE,
   WatchScope,
   type WatchFields,
 } from "../command/watch/watch-request.ts";
@@ -267,7 +268,7 @@ export class ServedWatches implements WatchSubscriber {
       hub.watchCount++;
       this.#watches.set(watch.id, watch);
       if (watch.from > 0) {
-        this.#sender.note(WatchItem.begun, watch, watch.from - 1);
+        this.#accept(watch);
         this.#sender.follow(watch);
       }
       return watch;
@@ -284,7 +285,7 @@ export class ServedWatches implements WatchSubscriber {
           // The client may have cancelled the watch in the meantime.
           if (!this.#isOver && this.#watches.get(watch.id) === watch) {
             watch.from = tree.revision + 1;
-            this.#sender.note(WatchItem.begun, watch, tree.revision);
+            this.#accept(watch);
             if ((watch.flags & WATCH_INITIAL) === 0) {
               this.#sender.follow(watch);
             } else {
@@ -300,6 +301,15 @@ export class ServedWatches implements WatchSubscriber {
     } else {
       group.read(waiter, true);
     }
+  }
+
+  /** Tells the client that the watch starts at its `from`. */
+  #accept(watch: Watch): void {
+    const { group, tree } = this.#parts;
+    if ((watch.flags & WATCH_SOURCE) !== 0 && group.incarnation !== undefined) {
+      message.source(watch.id, group.incarnation, tree.history.floor);
+    }
+    this.#sender.note(WatchItem.begun, watch, watch.from - 1);
   }
 
   #isAllowed({ key, scope }: Watch): boolean {

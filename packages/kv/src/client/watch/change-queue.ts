@@ -8,6 +8,8 @@ export interface ChangeQueue {
   shift(): KvChange | null;
   readonly isEmpty: boolean;
   clear(): void;
+  /** The revisions of later changes are unrelated to the earlier ones. */
+  forgetRevisions?(): void;
 }
 
 /** Maximum bytes buffered for one watch. A single change may exceed the limit. */

@@ -32,7 +32,7 @@ export interface WatchLimits {
  * connections and node failures. Read it with `for await` or with `onChange`, not both.
  *
  * The loop throws if the watch cannot continue: DT_KV_COMPACTED if it fell behind the retained
- * history, or DT_RAFT_CANCELLED if its signal was aborted.
+ * history or a new group has taken the id of its group, or DT_RAFT_CANCELLED if its signal was aborted.
  *
  * About 4 MiB of changes are buffered for a slow reader. Further changes are read from the history when the
  * reader catches up.
@@ -48,6 +48,7 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
   readonly #reader: WatchReader = {
     onBegun: () => this.#settle(null),
     onChange: (change) => this.#push(change),
+    onReplaced: () => this.#queue.forgetRevisions?.(),
     onEnded: (error) => this.#onEnded(error),
   };
   #open: OpenWatch;
@@ -186,7 +187,9 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
   #onEnded(error: Error): void {
     if (this.#plan.isLatest && !this.#hasEnded && isCompacted(error)) {
       // Only the current state matters, so restart from it.
+      const { incarnation } = this.#open;
       this.#open = new OpenWatch(this.#plan, this.#reader);
+      this.#open.incarnation = incarnation;
       this.#stream.add(this.#open);
     } else {
       this.#stop(error);

@@ -50,6 +50,13 @@ export class LatestState implements ChangeQueue {
     this.#isFirst = false;
   }
 
+  forgetRevisions(): void {
+    this.#revision = 0;
+    for (const key of this.#revisions.keys()) {
+      this.#revisions.set(key, NaN);
+    }
+  }
+
   #compare(state: readonly KvEvent[]): void {
     const gone = new Set(this.#revisions.keys());
     for (const event of state) {

@@ -4,6 +4,7 @@ import {
   WATCH_INITIAL,
   WATCH_PREVIOUS,
   WATCH_REASON,
+  WATCH_SOURCE,
   type WatchRequest,
 } from "../../command/watch/watch-request.ts";
 import type { WatchPlan } from "./watch-options.ts";
@@ -29,6 +30,8 @@ export interface WatchReader {
   onBegun(revision: number): void;
   /** Returns false if the reader cannot accept more changes now. */
   onChange(change: KvChange): boolean;
+  /** The next state is that of another group with the same id. */
+  onReplaced(): void;
   onEnded(error: Error): void;
 }
 
@@ -41,6 +44,8 @@ export class OpenWatch {
   isPaused = false;
   /** Why the last attempt to start failed. The watch is being retried. */
   rejection: Error | null = null;
+  /** The incarnation of the group that the reader's revisions refer to, or null if it is unknown. */
+  incarnation: number | null = null;
   readonly plan: WatchPlan;
   readonly reader: WatchReader;
   /** The last revision delivered to the reader, or -1 until the server has reported the start revision. */
@@ -73,10 +78,22 @@ export class OpenWatch {
     return {
       id: this.id,
       scope,
-      flags: WATCH_REASON | (this.#isStateWanted ? flags : flags & ~WATCH_INITIAL),
+      flags: WATCH_REASON | WATCH_SOURCE | (this.#isStateWanted ? flags : flags & ~WATCH_INITIAL),
       from: this.#isStateWanted ? 0 : this.#revision + 1,
       key,
     };
+  }
+
+  /** Returns false if the watch has started in another group with the same id, whose revisions are unrelated. */
+  continuesIn(incarnation: number): boolean {
+    if (this.incarnation !== null && this.incarnation !== incarnation) {
+      if (!this.#isStateWanted) {
+        return false;
+      }
+      this.reader.onReplaced();
+    }
+    this.incarnation = incarnation;
+    return true;
   }
 
   begin(revision: number): void {

@@ -14,7 +14,7 @@ export function watchFailure(
   return new KvError(value === Rejection.compacted ? { ...fault, oldestRevision } : fault);
 }
 
-/** Whether the watch fell behind the retained history. */
+/** Whether the watch cannot resume from the retained history. */
 export function isCompacted(error: Error): boolean {
   return error instanceof KvError && error.code === rejectionCode(Rejection.compacted);
 }

@@ -11,6 +11,7 @@ import {
 } from "../../command/watch/watch-message.ts";
 import { bookmarkRequest, type WatchOp } from "../../command/watch/watch-request.ts";
 import { KvError } from "../../errors.ts";
+import { Rejection } from "../../rejection.ts";
 import type { OpenWatch } from "./open-watch.ts";
 import { OpQueue } from "./op-queue.ts";
 import { watchFailure } from "./watch-failure.ts";
@@ -19,6 +20,7 @@ import { watchFailure } from "./watch-failure.ts";
 const RETRY_MS = 100;
 /** The most watches that one message notifies in one turn of the event loop. */
 const TURN_WATCHES = 1000;
+const REPLACED = "the group of the watch was replaced by a new group with the same id";
 const NO_WATCHES: readonly OpenWatch[] = [];
 
 /** Opens the stream and reopens it after each failure. `request` supplies the messages for each attempt. */
@@ -105,6 +107,14 @@ export class WatchStream implements WatchSink {
     const watch = this.#active(id);
     if (watch?.endState(revision) === false) {
       this.#pause(watch);
+    }
+  }
+
+  onSource(id: number, incarnation: number, oldestRevision: number): void {
+    const watch = this.#active(id);
+    if (watch?.continuesIn(incarnation) === false) {
+      this.#leave(watch);
+      watch.end(watchFailure(-Rejection.compacted, watch.plan.key, oldestRevision, REPLACED));
     }
   }
 

@@ -20,6 +20,7 @@ export const MESSAGE_OPEN = 2;
  * bookmark  u64 revision                  all joined watches have received everything up to this revision
  * ended     varint watch · u8 negated rejection · u64 oldest revision at which a watch can start
  * denied    varint watch · varint length · reason   replaces `ended` for a denied watch that has WATCH_REASON
+ * source    varint watch · u64 incarnation of the group · u64 oldest revision   precedes `begun` for a watch that has WATCH_SOURCE
  * ```
  *
  * A node is `u16 length · key · u8 kind (0 absent) · u32 length · record`, followed by the lease ID
@@ -34,6 +35,7 @@ export const WatchItem = {
   bookmark: 6,
   ended: 7,
   denied: 8,
+  source: 9,
 } as const;
 
 /** A change to one key. */
@@ -51,6 +53,7 @@ export interface WatchSink {
   onEvent(ids: readonly number[], revision: number, event: KvEvent): void;
   onState(id: number, event: KvEvent): void;
   onStateEnd(id: number, revision: number): void;
+  onSource(id: number, incarnation: number, oldestRevision: number): void;
   onBegun(id: number, revision: number): void;
   onJoined(id: number, revision: number): void;
   onBookmark(revision: number): void;
@@ -76,6 +79,9 @@ export function readWatchItems(bytes: Buffer, start: number, sink: WatchSink): v
       }
       case WatchItem.stateEnd:
         sink.onStateEnd(reader.varint(), reader.u64());
+        break;
+      case WatchItem.source:
+        sink.onSource(reader.varint(), reader.u64(), reader.u64());
         break;
       case WatchItem.begun:
         sink.onBegun(reader.varint(), reader.u64());

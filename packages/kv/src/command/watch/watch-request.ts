@@ -15,6 +15,8 @@ export const WATCH_NO_PUTS = 4;
 export const WATCH_NO_DELETES = 8;
 /** The client can read the item `denied`. Earlier versions ignore this flag. */
 export const WATCH_REASON = 16;
+/** The client can read the item `source`. Earlier versions ignore this flag. */
+export const WATCH_SOURCE = 32;
 
 const OP_BEGIN = 1;
 const OP_END = 2;
@@ -26,7 +28,7 @@ const NO_WATCH = 0;
 export interface WatchRequest {
   readonly id: number;
   readonly scope: WatchScope;
-  /** A combination of WATCH_INITIAL, WATCH_PREVIOUS, WATCH_NO_PUTS, WATCH_NO_DELETES and WATCH_REASON. */
+  /** A combination of the watch flags. */
   readonly flags: number;
   /** The first revision to deliver, or 0 to start after the current revision. */
   readonly from: number;
