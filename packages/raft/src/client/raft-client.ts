@@ -1,4 +1,5 @@
 import {
+  ignore,
   is,
   encodeNothing,
   parseAddresses,
@@ -12,6 +13,7 @@ import {
   decodeSnapshotTaken,
   decodeStatusReply,
   encodeGroupIds,
+  NO_GROUPS,
 } from "../transport/wire/status-codec.ts";
 import {
   LOCATE_COMMAND,
@@ -26,6 +28,7 @@ import type { CallOptions } from "./call/call-options.ts";
 import { CallAbort } from "./call/call-abort.ts";
 import { CallRouter } from "./call/call-router.ts";
 import { ClientCall } from "./call/client-call.ts";
+import { ClusterNodes } from "./discovery/cluster-nodes.ts";
 import { EndpointNames } from "./discovery/endpoint-names.ts";
 import { GroupStreams } from "./stream/group-streams.ts";
 import type { Endpoint, Link, LinkOptions } from "./discovery/link.ts";
@@ -130,6 +133,7 @@ export class RaftClient {
   readonly #hasLargeFrames: boolean;
   readonly #links: Links;
   readonly #names: EndpointNames;
+  readonly #nodes: ClusterNodes;
   readonly #router: CallRouter;
   readonly #streams: GroupStreams;
   readonly #sessions: SessionCalls;
@@ -163,6 +167,7 @@ export class RaftClient {
       this.#watch.note(reply);
       return reply;
     };
+    this.#nodes = new ClusterNodes(this.#links, (link) => askStatus(link, NO_GROUPS).catch(ignore));
     this.#router = new CallRouter(
       this.#links,
       {
@@ -174,8 +179,12 @@ export class RaftClient {
         onSilent: (link) => void this.#names.check(link),
         isAbandoned: (group) => this.#watch.isAbandoned(group),
         onSearch: () => void this.#names.spread(),
-        onNoMember: () => this.#watch.onNoMember(),
-        onUnknownMembers: () => this.#watch.trackNodes(),
+        onNoMember: (groupId) => {
+          if (this.#watch.membersOf(groupId) === null) {
+            this.#nodes.reach();
+          }
+        },
+        onUnknownMembers: () => this.#nodes.track(),
         membersOf: (groupId) => this.#watch.membersOf(groupId),
         locate: (groupId) => this.#locate(groupId),
       },
@@ -194,14 +203,17 @@ export class RaftClient {
     this.#watch = new MemberWatch(
       {
         routes: () => this.#router.routes(),
-        onStatus: (reply) => this.#links.noteTimeouts(reply),
+        onStatus: (reply) => {
+          this.#links.noteTimeouts(reply);
+          this.#nodes.note(reply);
+        },
+        onNoStatus: () => this.#nodes.refresh(),
         onMembers: (members) => {
           members.forEach((member) => this.#links.learn(member));
           this.#names.checkMembers(members);
         },
         onGone: (name) => this.#forget(name),
         learned: () => this.#links.learned(),
-        connected: () => this.#links.all().find(({ client }) => client.isConnected)?.endpoint,
         status: (endpoint, groupIds) => this.#statusOf(endpoint, groupIds, this.#timeoutMs),
       },
       refreshMs,
@@ -377,7 +389,7 @@ export class RaftClient {
   async connectTo(endpoint: Endpoint, signal?: AbortSignal): Promise<Channel> {
     const { client } = this.#links.hold(endpoint);
     await client.connect(signal === undefined ? {} : { signal });
-    this.#watch.trackNodes();
+    this.#nodes.track();
     return client;
   }
 

@@ -446,8 +446,8 @@ async function startUnevenPair() {
   const [one, two] = (await namedMembers()).map((member) => ({ ...member, ...loopback(member) }));
   assert.ok(one !== undefined && two !== undefined);
   const first = await startNode(one, [1], one, [one, two]);
-  await startNode(two, [1, 7], two, [one, two]);
-  return { one, first };
+  const second = await startNode(two, [1, 7], two, [one, two]);
+  return { one, two, first, second };
 }
 
 test("a client that has made no call survives the loss of its only endpoint", async () => {
@@ -480,6 +480,22 @@ test("a client keeps its list of nodes while its endpoint has started no group",
   await assert.rejects(readAnywhere(client, 8), { code: "DT_RAFT_GROUP_NOT_FOUND" });
   await first.close(0);
   assert.equal(await readAnywhere(client, 7), 2);
+});
+
+test("a client that has lost its endpoint adds neither a node that is down nor one of another cluster", async () => {
+  const { one, two, first, second } = await startUnevenPair();
+  const client = clientOf([one], undefined, 600_000);
+  await client.connectTo(one);
+  await client.status(one);
+  await Promise.all([first.close(0), second.close(0)]);
+  await assert.rejects(servedBy(client, 7, 300), { code: "DT_RAFT_NO_LEADER" });
+  const other = new RaftServer({ clusterId: "other", nodeId: 2, members: [two] });
+  onTestFinished(() => other.close(0));
+  await addGroup(other, 7);
+  await other.listen();
+  await assert.rejects(servedBy(client, 7, 1500), { code: "DT_RAFT_NO_LEADER" });
+  await startNode(one, []);
+  await assert.rejects(servedBy(client, 7), { code: "DT_RAFT_GROUP_NOT_FOUND" });
 });
 
 test("a late report that a group was removed fails only the calls that preceded it", async () => {

@@ -38,8 +38,8 @@ export interface NodeKnowledge {
   isAbandoned?(group: GroupStatus): boolean;
   /** A round of a leader search is starting. */
   onSearch(): void;
-  /** See `MemberWatch.onNoMember`. */
-  onNoMember?(): void;
+  /** See `LeaderSearchEvents.onNoMember`. */
+  onNoMember?(groupId: number): void;
   /** A read goes to any connected node, without a search. */
   onUnknownMembers?(): void;
   /** Returns the link names of the group's members, or null if they are unknown. */
@@ -75,7 +75,7 @@ export class CallRouter implements CallOwner {
       onSilent: (link) => nodes.onSilent(link),
       isAbandoned: (group) => nodes.isAbandoned?.(group) === true,
       onRound: () => nodes.onSearch(),
-      onNoMember: () => nodes.onNoMember?.(),
+      onNoMember: (groupId) => nodes.onNoMember?.(groupId),
       onLeader: (route, link) => this.#onLeader(route, links.mostDirect(link)),
       onMembers: (route, members) => this.#onMembers(route, members),
       locate: (groupId) => nodes.locate(groupId),

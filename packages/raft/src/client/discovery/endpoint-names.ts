@@ -82,7 +82,7 @@ export class EndpointNames {
       const count = (this.#probes.get(link) ?? 0) + 1;
       this.#probes.set(link, count);
       pauseMs = backoffMs(count, PAUSE_MS, MAX_PAUSE_MS);
-      if ((await this.#links.probe(link)) === nodeId) {
+      if ((await this.#links.probe(link.endpoint))?.nodeId === nodeId) {
         this.#retire(link, connection);
       }
     }

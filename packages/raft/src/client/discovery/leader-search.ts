@@ -23,7 +23,7 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   /** A round of queries is about to start. */
   onRound(): void;
   /** A round has reached no node that serves the group. Not called if all nodes report that they do not host it. */
-  onNoMember(): void;
+  onNoMember(groupId: number): void;
   /** The leader was found, so waiting calls can proceed. */
   onLeader(route: GroupRoute, link: Link): void;
   /** No leader was found, but these nodes host the group. */
@@ -86,7 +86,7 @@ export class LeaderSearch {
         hadGroupMs = performance.now();
         this.#events.onMembers(route, members);
         if (members.length === 0) {
-          this.#events.onNoMember();
+          this.#events.onNoMember(route.groupId);
           void this.#locateMeanwhile(route);
         }
       } else {

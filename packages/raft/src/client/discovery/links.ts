@@ -1,5 +1,5 @@
 import { ignore } from "@dt/codec/internal";
-import type { ClientDeps, ClientTls, RpcClient } from "@dt/rpc";
+import type { ClientDeps, ClientTls, PeerInfo, RpcClient } from "@dt/rpc";
 import { Capability, createLookup } from "@dt/rpc/internal";
 import type { StatusReply } from "../../gen/raft.ts";
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
@@ -196,14 +196,14 @@ export class Links {
     }
   }
 
-  /** The id of the node that a new connection to the link's endpoint reaches, or undefined if it fails. */
-  async probe({ endpoint }: Link): Promise<number | undefined> {
-    const probe = this.#create(endpoint);
+  /** The node that a new connection to the endpoint reaches, or undefined if it fails. */
+  async probe({ host, port }: Endpoint): Promise<PeerInfo | undefined> {
+    const probe = this.#create({ host, port });
     this.#leaving.add(probe);
     await probe.client.connect().catch(ignore);
-    const nodeId = probe.client.connection?.peer.nodeId;
+    const peer = probe.client.connection?.peer;
     void probe.client.close().then(() => this.#leaving.delete(probe));
-    return nodeId;
+    return peer;
   }
 
   /** Closes all connections without draining, because an abandoned node can have the id of a restored one. The links then reconnect. */

@@ -1,10 +1,10 @@
 import { Role } from "../../core/output.ts";
 import type { GroupStatus, MemberAddress, StatusReply } from "../../gen/raft.ts";
 import type { GroupRoute } from "../call/client-call.ts";
+import { hasAddress } from "./cluster-nodes.ts";
 import type { Endpoint } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 import { startsHistory } from "../../core/history.ts";
-import { NO_GROUPS } from "../../transport/wire/status-codec.ts";
 
 export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;
@@ -15,8 +15,8 @@ export interface MemberWatchEvents {
   onGone(name: string): void;
   /** Names of the endpoints that were learned, as opposed to configured. */
   learned(): Iterable<string>;
-  /** A node that the client is connected to, if any. */
-  connected(): Endpoint | undefined;
+  /** A refresh has received no status. */
+  onNoStatus(): void;
   /** Queries a node for these groups. Rejects if it does not respond. */
   status(endpoint: Endpoint, groupIds: ReadonlySet<number>): Promise<StatusReply>;
 }
@@ -43,8 +43,6 @@ export class MemberWatch {
   #suspects = new Set<string>();
   /** Groups that none of their members hosted at the last refresh. */
   #orphans = new Set<number>();
-  /** The cluster's nodes, as last reported. Null until the client first needs them. */
-  #nodes: readonly MemberAddress[] | null = null;
 
   constructor(events: MemberWatchEvents, refreshMs: number) {
     this.#events = events;
@@ -59,18 +57,6 @@ export class MemberWatch {
   /** Returns the link names of the group's members, or null if they are unknown. */
   membersOf(groupId: number): ReadonlySet<string> | null {
     return this.#membersOf.get(groupId)?.names ?? null;
-  }
-
-  /** Starts to track the cluster's nodes. A client that has not searched for a leader must outlive its endpoints too. */
-  trackNodes(): void {
-    if (this.#nodes === null) {
-      void this.#askForNodes();
-    }
-  }
-
-  /** Adds all nodes after a search has reached no member. Any earlier, they would draw replica reads away from a healthy endpoint. */
-  onNoMember(): void {
-    this.#events.onMembers(this.#nodes ?? []);
   }
 
   /** Whether a replica is in an earlier history of its group than a leader that the client has seen. */
@@ -99,7 +85,6 @@ export class MemberWatch {
   /** Updates the membership from a node's status. */
   note(reply: StatusReply): void {
     this.#events.onStatus(reply);
-    this.#nodes = reply.known?.nodes.filter(hasAddress) ?? this.#nodes;
     for (const group of reply.groups) {
       const { groupId, configuration, configurationIndex } = group;
       const known = this.#membersOf.get(groupId);
@@ -147,17 +132,8 @@ export class MemberWatch {
     const responses = new Map([...responded, ...(await this.#ask(others, groupIds))]);
     this.#forgetGroups(responses);
     this.#forget();
-    if (responses.size === 0 && this.#nodes !== null) {
-      await this.#askForNodes();
-    }
-  }
-
-  /** Never rejects. The next refresh retries. */
-  async #askForNodes(): Promise<void> {
-    const endpoint = this.#events.connected();
-    if (endpoint !== undefined) {
-      this.#nodes ??= [];
-      await this.#ask(new Map([[addressText(endpoint), endpoint]]), NO_GROUPS);
+    if (responses.size === 0) {
+      this.#events.onNoStatus();
     }
   }
 
@@ -213,10 +189,6 @@ export class MemberWatch {
     }
     this.#suspects = suspects;
   }
-}
-
-function hasAddress({ host, port }: MemberAddress): boolean {
-  return host !== "" && port > 0;
 }
 
 function isLeading({ role, stoppedCode }: GroupStatus): boolean {
