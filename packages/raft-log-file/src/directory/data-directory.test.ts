@@ -70,28 +70,37 @@ describe("a new data directory", () => {
     }
   });
 
-  test("has a durable directory entry even if an earlier attempt failed to sync it", async () => {
-    const disk = newDisk();
-    disk.fault = ({ kind, path }) =>
-      kind === "syncDirectory" && path === "/srv" ? { error: "EIO" } : null;
-    await expect(DataDirectory.open(OPTIONS, depsOn(disk))).rejects.toThrow("EIO");
-    disk.fault = () => null;
-    const first = await DataDirectory.open(OPTIONS, depsOn(disk));
-    const { identity } = first;
-    const again = await DataDirectory.open(OPTIONS, depsOn(disk.crash(NOTHING_SURVIVES)));
-    expect(again.identity).toEqual({ ...identity, starts: 2 });
-  });
+  test.each(["/srv", "/"])(
+    "is durable even if an earlier attempt failed to sync %s",
+    async (ancestor) => {
+      const disk = newDisk();
+      disk.fault = ({ kind, path }) =>
+        kind === "syncDirectory" && path === ancestor ? { error: "EIO" } : null;
+      await expect(DataDirectory.open(OPTIONS, depsOn(disk))).rejects.toThrow("EIO");
+      disk.fault = () => null;
+      const first = await DataDirectory.open(OPTIONS, depsOn(disk));
+      const { identity } = first;
+      const again = await DataDirectory.open(OPTIONS, depsOn(disk.crash(NOTHING_SURVIVES)));
+      expect(again.identity).toEqual({ ...identity, starts: 2 });
+    },
+  );
 
-  test("is created in an existing directory whose parent is unreadable", async () => {
-    const disk = newDisk();
-    await disk.makeDirectory("/srv");
-    await disk.makeDirectory("/srv/data");
-    disk.fault = ({ kind, path }) =>
-      kind === "syncDirectory" && path === "/srv" ? { error: "EACCES" } : null;
-    const directory = await DataDirectory.open(OPTIONS, depsOn(disk));
-    expect(directory.identity.nodeId).toBe(3);
-    await directory.close();
-  });
+  test.each([
+    ["/srv", "EACCES"],
+    ["/", "EROFS"],
+  ] as const)(
+    "is created in an existing directory if syncing %s fails with %s",
+    async (ancestor, error) => {
+      const disk = newDisk();
+      await disk.makeDirectory("/srv");
+      await disk.makeDirectory("/srv/data");
+      disk.fault = ({ kind, path }) =>
+        kind === "syncDirectory" && path === ancestor ? { error } : null;
+      const directory = await DataDirectory.open(OPTIONS, depsOn(disk));
+      expect(directory.identity.nodeId).toBe(3);
+      await directory.close();
+    },
+  );
 
   test("stores cluster names in any script", async () => {
     const disk = newDisk();

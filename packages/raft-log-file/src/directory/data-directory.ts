@@ -280,15 +280,24 @@ async function recoverShared(
   };
 }
 
-/**
- * Syncs the parent of a directory without an identity, because its creator may have crashed before
- * doing so. An unreadable parent means that another user created the directory.
- */
+/** The errors of a directory that this process cannot have written to. */
+const FOREIGN_DIRECTORY: ReadonlySet<unknown> = new Set([
+  "EACCES",
+  "EPERM",
+  "EROFS",
+  "EINVAL",
+  "ENOTSUP",
+  "ERR_ACCESS_DENIED",
+]);
+
+/** Syncs the ancestors of a directory without an identity, because their creator may have crashed before doing so. */
 async function keepName(fileSystem: FileSystem, path: string): Promise<void> {
   try {
-    await fileSystem.syncDirectory(dirname(path));
+    for (let at = path; dirname(at) !== at; at = dirname(at)) {
+      await fileSystem.syncDirectory(dirname(at));
+    }
   } catch (error) {
-    if (errorCodeOf(error) !== "EACCES") {
+    if (!FOREIGN_DIRECTORY.has(errorCodeOf(error))) {
       throw error;
     }
   }
