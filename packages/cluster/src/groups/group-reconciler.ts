@@ -414,7 +414,7 @@ export class GroupReconciler {
           this.#changeMembers(replica, step.entry);
         }
         if (step.kind === "leave") {
-          this.#leave(replica, revision);
+          this.#leave(replica, step.entry, revision);
         } else if (step.problem === null && revision > (record?.revision ?? 0)) {
           this.#begin(replica, revision, () => this.#update(replica, step.entry, revision));
         }
@@ -517,12 +517,17 @@ export class GroupReconciler {
     this.#checkRemains(groupId);
   }
 
-  /** Stops a replica once a voter has confirmed that this node was removed, or if it never was a member. */
-  #leave(replica: ReconciledGroup, revision: number): void {
-    const { group, record } = replica;
-    const isMember =
-      group?.configuration.members.length !== 0 && group?.status().isRemoved !== true;
-    if (record === null || isMember) {
+  /**
+   * Stops a replica once a voter has confirmed that this node was removed. A replica without a configuration waits until the
+   * group has its wanted members, because a leader with outdated metadata may be making it a voter.
+   */
+  #leave(replica: ReconciledGroup, entry: GroupEntry, revision: number): void {
+    const { group, groupId, record } = replica;
+    const isOut =
+      group?.configuration.members.length === 0
+        ? this.#parts.moved.replacementOf(groupId, entry) !== undefined
+        : group?.status().isRemoved === true;
+    if (record === null || !isOut) {
       this.#later();
       return;
     }

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { KvClient } from "@dt/kv";
+import { RaftAdmin } from "@dt/raft";
 import { createClient, RpcClient } from "@dt/rpc";
 import {
   CONFIG_GROUP_ID,
@@ -191,6 +193,32 @@ export const SCENARIOS: Scenarios = {
     },
     { nodes: 4 },
   ),
+
+  "a new replica that is no longer wanted stays while an outdated leader can make it a voter":
+    scripted(async (cluster) => {
+      const clients = clientsOf(cluster);
+      const [one, two, three] = [cluster.node(1), cluster.node(2), cluster.node(3)];
+      const { groupId } = await clients.groups.add({ kind: "tree", members: [3] });
+      await clients.tree(groupId).put("a", FIRST);
+      await new RaftAdmin(cluster.client(), CONFIG_GROUP_ID).transferLeadership(1);
+      const key = `groups/${groupId}`;
+      const stored = await clients.directory.get(key);
+      const entry = JSON.parse(stored?.kind === "value" ? String(stored.value) : "");
+      const reconnect = cluster.cut([three], [two]);
+      await clients.directory.put(key, JSON.stringify({ ...entry, members: [2, 3] }));
+      await untilReported([two], groupId, "running");
+      const update = cluster.cut([three], [one]);
+      await clients.directory.put(key, JSON.stringify(entry));
+      // Node 2 gets the log while it is still storing that it has left.
+      two.machine.disk.stallMs = 3000;
+      await sleep(300);
+      two.machine.disk.stallMs = 0;
+      reconnect();
+      await sleep(15_000);
+      update();
+      await untilReported([two], groupId, undefined);
+      assert.equal(await clients.tree(groupId).put("a", "second"), 2);
+    }),
 
   "G7 an id is reused while a member of the old group is down, and none of the old data reappears":
     scripted(async (cluster) => {
