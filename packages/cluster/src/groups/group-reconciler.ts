@@ -518,20 +518,30 @@ export class GroupReconciler {
   }
 
   /**
-   * Stops a replica once a voter has confirmed that this node was removed. A replica without a configuration waits until the
-   * group has its wanted members, because a leader with outdated metadata may be making it a voter.
+   * Stops a replica once a voter has confirmed that this node was removed, or if it never was a member. A leader with outdated
+   * metadata makes a voter of a replica that has acknowledged any entry, and the group would then wait for it forever.
    */
   #leave(replica: ReconciledGroup, entry: GroupEntry, revision: number): void {
     const { group, groupId, record } = replica;
-    const isOut =
-      group?.configuration.members.length === 0
-        ? this.#parts.moved.replacementOf(groupId, entry) !== undefined
-        : group?.status().isRemoved === true;
-    if (record === null || !isOut) {
+    const { hosted, moved } = this.#parts;
+    const isOut = (running: RaftGroup<never>): boolean => {
+      const { isRemoved, lastIndex, configuration } = running.status();
+      return configuration.members.length > 0
+        ? isRemoved
+        : lastIndex === 0 || moved.replacementOf(groupId, entry) !== undefined;
+    };
+    if (record === null || group === null || !isOut(group)) {
       this.#later();
       return;
     }
-    this.#begin(replica, revision, () => this.#stopMoved(replica));
+    this.#begin(replica, revision, async () => {
+      replica.group = null;
+      await hosted.halt(groupId);
+      // If entries have arrived meanwhile, the next pass starts the replica again.
+      if (isOut(group)) {
+        await this.#stopMoved(replica);
+      }
+    });
   }
 
   async #stopMoved(replica: ReconciledGroup): Promise<void> {

@@ -128,7 +128,7 @@ export class HostedGroups {
 
   /** Saves a replica's files for inspection, and empties it so that the leader of the new history can fill it. */
   async setAside(groupId: number): Promise<void> {
-    await this.#raft.removeGroup(groupId, { keepData: true });
+    await this.halt(groupId);
     const dropped = new DroppedFiles(this.#data.path);
     await dropped.save(groupId, (file) => (file === "status" ? "copy" : "link"));
     await this.remove(groupId);
@@ -227,6 +227,11 @@ export class HostedGroups {
   /** Rejects with DT_RAFT_OPTIONS, in which case nothing has changed. */
   async update(groupId: number, entry: GroupEntry): Promise<void> {
     await this.#raft.updateGroup(groupId, this.#optionsOf(groupId, entry));
+  }
+
+  /** Stops a replica without telling its kind. `open` or `stop` must follow. */
+  halt(groupId: number): Promise<void> {
+    return this.#raft.removeGroup(groupId, { keepData: true });
   }
 
   /** Stops a group and keeps its data. */

@@ -194,8 +194,8 @@ export const SCENARIOS: Scenarios = {
     { nodes: 4 },
   ),
 
-  "a new replica that is no longer wanted stays while an outdated leader can make it a voter":
-    scripted(async (cluster) => {
+  "an outdated leader does not make a voter of a new replica that is leaving": scripted(
+    async (cluster) => {
       const clients = clientsOf(cluster);
       const [one, two, three] = [cluster.node(1), cluster.node(2), cluster.node(3)];
       const { groupId } = await clients.groups.add({ kind: "tree", members: [3] });
@@ -209,7 +209,7 @@ export const SCENARIOS: Scenarios = {
       await untilReported([two], groupId, "running");
       const update = cluster.cut([three], [one]);
       await clients.directory.put(key, JSON.stringify(entry));
-      // Node 2 gets the log while it is still storing that it has left.
+      // The leader reaches node 2 while it is still storing that it has left.
       two.machine.disk.stallMs = 3000;
       await sleep(300);
       two.machine.disk.stallMs = 0;
@@ -218,7 +218,8 @@ export const SCENARIOS: Scenarios = {
       update();
       await untilReported([two], groupId, undefined);
       assert.equal(await clients.tree(groupId).put("a", "second"), 2);
-    }),
+    },
+  ),
 
   "G7 an id is reused while a member of the old group is down, and none of the old data reappears":
     scripted(async (cluster) => {
