@@ -280,25 +280,20 @@ async function recoverShared(
   };
 }
 
-/** The errors of a directory that this process cannot have written to. */
-const FOREIGN_DIRECTORY: ReadonlySet<unknown> = new Set([
-  "EACCES",
-  "EPERM",
-  "EROFS",
-  "EINVAL",
-  "ENOTSUP",
-  "ERR_ACCESS_DENIED",
-]);
-
-/** Syncs the ancestors of a directory without an identity, because their creator may have crashed before doing so. */
+/**
+ * Syncs the ancestors of a directory without an identity, because their creator may have crashed before doing so. An unreadable
+ * parent means that another user created the directory. Higher ancestors may also be on a file system that cannot sync.
+ */
 async function keepName(fileSystem: FileSystem, path: string): Promise<void> {
-  try {
-    for (let at = path; dirname(at) !== at; at = dirname(at)) {
+  for (let at = path; dirname(at) !== at; at = dirname(at)) {
+    try {
       await fileSystem.syncDirectory(dirname(at));
-    }
-  } catch (error) {
-    if (!FOREIGN_DIRECTORY.has(errorCodeOf(error))) {
-      throw error;
+    } catch (error) {
+      const code = errorCodeOf(error);
+      if (at === path ? code !== "EACCES" : code === "EIO") {
+        throw error;
+      }
+      return;
     }
   }
 }
