@@ -207,6 +207,7 @@ export class RaftClient {
           this.#links.noteTimeouts(reply);
           this.#nodes.note(reply);
         },
+        isDispensable: (name) => this.#nodes.isDispensable(name),
         onNoStatus: () => this.#nodes.refresh(),
         onMembers: (members) => {
           members.forEach((member) => this.#links.learn(member));

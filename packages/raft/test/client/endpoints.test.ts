@@ -498,6 +498,19 @@ test("a client that has lost its endpoint adds neither a node that is down nor o
   await assert.rejects(servedBy(client, 7), { code: "DT_RAFT_GROUP_NOT_FOUND" });
 });
 
+test("a client that knows no group forgets a node that has stopped after it replaced the endpoint", async () => {
+  const { one, first, second } = await startUnevenPair();
+  const client = clientOf([one], undefined, 100);
+  await client.connectTo(one);
+  await client.status(one);
+  await first.close(0);
+  await assert.rejects(servedBy(client, 8, 300), { code: "DT_RAFT_NO_LEADER" });
+  await until("the client adds node 2", () => client.endpoints().length === 2);
+  await second.close(0);
+  await startNode(one, []);
+  await assert.rejects(servedBy(client, 8), { code: "DT_RAFT_GROUP_NOT_FOUND" });
+});
+
 test("a late report that a group was removed fails only the calls that preceded it", async () => {
   const [one, two] = (await namedMembers()).map((member) => ({ ...member, ...loopback(member) }));
   assert.ok(one !== undefined && two !== undefined);

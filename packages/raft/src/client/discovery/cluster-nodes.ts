@@ -56,6 +56,12 @@ export class ClusterNodes {
     }
   }
 
+  /** Whether the link is to a node that is down, and that `reach` can add again. */
+  isDispensable(name: string): boolean {
+    const node = this.#nodes?.find((each) => addressText(each) === name);
+    return node !== undefined && this.#links.find(node)?.client.isConnected === false;
+  }
+
   #askConnected(): void {
     const link = this.#links
       .all()

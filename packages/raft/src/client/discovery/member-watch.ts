@@ -15,6 +15,8 @@ export interface MemberWatchEvents {
   onGone(name: string): void;
   /** Names of the endpoints that were learned, as opposed to configured. */
   learned(): Iterable<string>;
+  /** Whether a learned endpoint may be dropped although the client knows the members of no group. */
+  isDispensable(name: string): boolean;
   /** A refresh has received no status. */
   onNoStatus(): void;
   /** Queries a node for these groups. Rejects if it does not respond. */
@@ -178,7 +180,7 @@ export class MemberWatch {
     const suspects = new Set<string>();
     for (const name of this.#events.learned()) {
       const isMember = [...this.#membersOf.values()].some(({ names }) => names.has(name));
-      if (isMember || this.#membersOf.size === 0) {
+      if (isMember || (this.#membersOf.size === 0 && !this.#events.isDispensable(name))) {
         continue;
       }
       if (this.#suspects.has(name)) {
