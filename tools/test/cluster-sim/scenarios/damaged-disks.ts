@@ -4,7 +4,7 @@ import { KvClient } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import { RaftAdmin } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
-import { CONFIG_GROUP_ID, TopicAdmin } from "@dt/server";
+import { CONFIG_GROUP_ID, GroupAdmin, TopicAdmin } from "@dt/server";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { CLUSTER_ID } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { replicasOn } from "../../../src/cluster-sim/cluster/groups.ts";
@@ -155,6 +155,31 @@ export const SCENARIOS: Scenarios = {
       await node.start();
       await node.untilLogged("rebuilding a replica that cannot be opened");
       await settled();
+    },
+  ),
+
+  "a replica that was added later is rebuilt if its only configurations are unreadable": scripted(
+    async (cluster) => {
+      const raft = cluster.client();
+      const groups = new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS });
+      const { groupId } = await groups.add({ kind: "tree", members: [1, 3] });
+      const tree = new KvClient(raft, { groupId });
+      await tree.put("before", "x".repeat(8192));
+      await groups.change(groupId, { members: [1, 2, 3] });
+      await inProcess(settle(cluster));
+      for (const key of ["a", "b", "c"]) {
+        await tree.put(key, "x".repeat(8192));
+      }
+      await inProcess(settle(cluster));
+      const node = cluster.node(2);
+      await node.stop();
+      const { disk } = node.machine;
+      const path = disk.filesIn(`${DATA_DIR}/${groupId}`).find((each) => each.endsWith("1.log"));
+      const segment = disk.file(path ?? assert.fail("no segment"));
+      disk.badSectors.set(segment.number, segment.content().indexOf(node.host));
+      await node.start();
+      await node.untilLogged("rebuilding a replica that cannot be opened");
+      await inProcess(settle(cluster));
     },
   ),
 

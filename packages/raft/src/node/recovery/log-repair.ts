@@ -313,11 +313,15 @@ export function isUnrepairable(error: unknown): boolean {
   return error instanceof RaftError && error.code === "DT_RAFT_LOG_DAMAGED";
 }
 
-/** True if the log is unrepairable, but another member has a snapshot in place of the missing entries. */
-export function isCompactedElsewhere(error: unknown): boolean {
+/**
+ * True if the log is unrepairable, but the leader may have a copy. Either a member has a snapshot in place of the missing entries,
+ * or the replica was added later and has lost the configurations that name the members.
+ */
+export function mayExistElsewhere(error: unknown, initialMembers: readonly Member[]): boolean {
   const fault = error instanceof RaftError ? error.fault : null;
   return (
     fault?.code === "DT_RAFT_LOG_DAMAGED" &&
-    fault.answers.some((each) => each.endsWith("compacted"))
+    (fault.answers.some((each) => each.endsWith("compacted")) ||
+      (fault.answers.length === 0 && initialMembers.length === 0))
   );
 }

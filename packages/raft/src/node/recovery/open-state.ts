@@ -16,7 +16,7 @@ import { isDamage, type RaftLog } from "../../log/raft-log.ts";
 import { firstIntact, type SnapshotMeta } from "../../log/snapshot-store.ts";
 import { endsBefore, FIRST_INCARNATION, type LogState } from "../../core/log/log-state.ts";
 import { RaftError } from "../../errors.ts";
-import { isCompactedElsewhere, isUnrepairable, LogRepair } from "./log-repair.ts";
+import { isUnrepairable, LogRepair, mayExistElsewhere } from "./log-repair.ts";
 import type { LostEndLog } from "./lost-end.ts";
 import { asAsync } from "../state-machine.ts";
 import { DurableState } from "../store/durable-state.ts";
@@ -180,7 +180,7 @@ export async function openLog<R>(
         : usable.find((base) => base === durable.loaded);
     return await new LogRepair(config, deps, state, bases).run(start?.index);
   } catch (cause) {
-    const error = isCompactedElsewhere(cause)
+    const error = mayExistElsewhere(cause, config.members)
       ? await rebuildUnopened(config, deps, catalog, cause)
       : cause;
     if (isUnrepairable(error) && deps.closing?.aborted === false) {
