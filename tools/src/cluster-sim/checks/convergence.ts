@@ -9,6 +9,8 @@ import { MARK } from "../workloads/application.ts";
 /** Longer than the longest backoff of the reconciler. */
 const SETTLE_MS = 90_000;
 const CLEANUP_MS = 30_000;
+/** A node reports a full disk until its next retry, for up to a minute. Four reruns cover that. */
+const NO_SPACE_PAUSE_MS = 15_000;
 
 /** Waits until the faults have ended, all machines form one cluster, and every replica has caught up. Otherwise it ends the run. */
 export async function settle(cluster: Cluster): Promise<void> {
@@ -94,7 +96,14 @@ export async function checkAtRest(cluster: Cluster): Promise<void> {
   for (const some of Map.groupBy(leftovers(cluster), (text) => text.includes("deleted")).values()) {
     world.fail("leftover", ...some);
   }
-  const rows = JSON.parse((await cluster.complete("cluster groups -o json")).stdout) as GroupRow[];
+  const groups = await cluster.retry("cluster groups", async () => {
+    const result = await cluster.dt("cluster groups -o json");
+    if (result.stdout.includes("ENOSPC")) {
+      await world.sleep(NO_SPACE_PAUSE_MS);
+    }
+    return result;
+  });
+  const rows = JSON.parse(groups.stdout) as GroupRow[];
   world.fail(
     "replicas",
     ...rows.flatMap(({ groupId, lacksRecord }) =>
