@@ -139,6 +139,12 @@ export const MUTATIONS: readonly Mutation[] = [
         find: "first !== undefined &&",
         replace: "false &&",
       },
+      // A new data directory syncs the same ancestors.
+      {
+        file: "raft-log-file/directory/data-directory.js",
+        find: "dirname(at) !== at;",
+        replace: "at === path;",
+      },
     ],
     failure: /^convergence: /u,
     focus: ["keys", "restore", "power"],
