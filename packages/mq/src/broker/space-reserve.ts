@@ -20,6 +20,8 @@ export class SpaceReserve {
   #intervalMs = MAX_CHECK_MS;
   #isTouched = false;
   #spareBytes: number | undefined;
+  /** Runs while the reserve is touched, because an outdated result would reject the first send after an idle period. */
+  #recheck: NodeJS.Timeout | undefined;
 
   constructor({ path, fileSystem }: OpenNode["directory"], logger: Logger) {
     this.#disk = new DiskSpace(path, fileSystem);
@@ -55,6 +57,10 @@ export class SpaceReserve {
     this.#spareBytes = Math.max(0, freeBytes - reservedBytes(space) / 2);
     this.#intervalMs = Math.min(MAX_CHECK_MS, Math.max(MIN_CHECK_MS, freeBytes / BYTES_PER_MS));
     const isTouched = freeBytes < reservedBytes(space);
+    clearTimeout(this.#recheck);
+    this.#recheck = isTouched
+      ? setTimeout(() => void this.#check(), MAX_CHECK_MS).unref()
+      : undefined;
     if (isTouched !== this.#isTouched) {
       this.#isTouched = isTouched;
       this.#logger.warn(
