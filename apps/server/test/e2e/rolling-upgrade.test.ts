@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { KNOWN_LEVEL, RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
@@ -15,7 +16,9 @@ const earlierFile = ({ configFile }: ClusterNode): string =>
 
 test("N11 no call fails during a rolling upgrade, and new features start after the last node is upgraded", async () => {
   const program = fileURLToPath(new URL("earlier-server.kit.js", import.meta.url));
+  const [basePort = 0] = await freePorts(3);
   const cluster = await prepareCluster({
+    basePort,
     directory: scratchDirectory(),
     // Level 0 cannot retry a write, so each leadership transfer must succeed. Its time limit is the election timeout.
     settings: { raft: { electionTimeoutMinMs: 5000, electionTimeoutMaxMs: 7000 } },
@@ -61,7 +64,9 @@ test("N11 no call fails during a rolling upgrade, and new features start after t
 
 test("an earlier version that starts after its new cluster is rejected, and receives no entry until it is upgraded", async () => {
   const program = fileURLToPath(new URL("earlier-server.kit.js", import.meta.url));
+  const [basePort = 0] = await freePorts(3);
   const cluster = await prepareCluster({
+    basePort,
     directory: scratchDirectory(),
     settings: QUICK,
     readyTimeoutMs: TIMEOUT_MS,

@@ -140,6 +140,10 @@ export async function recover(
   }
   await settle(cluster);
   await balance(cluster);
+  if (cluster.machines.length === lost.length + 1) {
+    // Until its next refresh, a client may know no running node but the only survivor.
+    await world.sleep(REFRESH_MS);
+  }
 }
 
 async function takeOver(cluster: Cluster, disaster: Disaster): Promise<void> {
