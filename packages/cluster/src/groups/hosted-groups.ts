@@ -178,6 +178,7 @@ export class HostedGroups {
       return await this.#raft.addGroup<never>({
         groupId,
         incarnation: entry.incarnation,
+        isClusterWide: true,
         members,
         // The first witness only. The group's log records later ones.
         witness: {

@@ -448,6 +448,7 @@ class NodeHost {
       firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
       // A new cluster does not wait for initial members that have not started yet.
       assumedLevel: KNOWN_FEATURE_LEVEL,
+      isClusterWide: true,
       rebuildPeers: (error) => (canRebuild(error, storage) ? peers : null),
       onFailed: (error) => {
         this.#isOutdated = error.cause instanceof DiscardedEntryError;

@@ -91,6 +91,7 @@ const SERVED_GROUP_NAMES: OptionNames<ServedGroup<never>> = {
   assumedLevel: true,
   firstTerm: true,
   rebuildPeers: true,
+  isClusterWide: true,
   onMemberChange: true,
   onFailed: true,
   onLeading: true,
@@ -612,12 +613,18 @@ export class RaftServer {
     return { ...reply, wallMs: this.#clock.wallMs(), address, known };
   }
 
-  /** Undefined until a group has started, because the result would replace the complete list that a client has. */
+  /**
+   * The nodes to which a client may fail over, whichever group it uses. Undefined until a group has started, because the
+   * result would replace the complete list that a client has.
+   */
   #knownNodes(): KnownNodes | undefined {
-    const others = this.transport.knownMembers();
-    return others.length === 0 && this.groups().length === 0
-      ? undefined
-      : { nodes: [{ ...this.#self.address, nodeId: this.nodeId }, ...others] };
+    const members = this.transport.knownMembers();
+    if (members.length === 0 && this.groups().length === 0) {
+      return undefined;
+    }
+    const hosted = [...this.#hosted.values()];
+    const others = members.filter(({ nodeId }) => hosted.every((each) => each.sharesId(nodeId)));
+    return { nodes: [{ ...this.#self.address, nodeId: this.nodeId }, ...others] };
   }
 }
 

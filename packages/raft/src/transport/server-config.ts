@@ -65,6 +65,8 @@ export interface ServedGroup<R> extends GroupHooks {
    * @internal
    */
   readonly rebuildPeers?: (error: unknown) => readonly Member[] | null;
+  /** No other node has a different group with this id, so clients may look for it on any node. @internal */
+  readonly isClusterWide?: boolean;
   /** Called before a client's change of the members starts. The result receives the work. @internal */
   readonly onMemberChange?: MemberChangeHook | undefined;
   /** Called once if the group stops because its log or state machine failed. */

@@ -53,9 +53,10 @@ async function startNode(
   return server;
 }
 
-async function addGroup(server: RaftServer, groupId: number): Promise<void> {
+async function addGroup(server: RaftServer, groupId: number, members?: Member[]): Promise<void> {
   const { nodeId } = server;
-  await server.addGroup({ groupId, stateMachine: nothing, log: new MemoryLog(), options: QUICK });
+  const parts = { stateMachine: nothing, log: new MemoryLog(), options: QUICK };
+  await server.addGroup({ groupId, members, ...parts });
   const encode = (writer: ByteWriter, id: number): void => writer.u32(id);
   server
     .commands(groupId)
@@ -469,6 +470,17 @@ test("a client that has read one group reaches another after the loss of its onl
   await client.status(one);
   await first.close(0);
   assert.equal(await readAnywhere(client, 7), 2);
+});
+
+test("a client does not fail over to another node's own group with the same id", async () => {
+  const { one, two, first, second } = await startUnevenPair();
+  await addGroup(first, 9, [one]);
+  await addGroup(second, 9, [two]);
+  const client = clientOf([one], undefined, 600_000);
+  await client.connectTo(one);
+  await client.status(one);
+  await first.close(0);
+  await assert.rejects(servedBy(client, 9, 2000), { code: "DT_RAFT_NO_LEADER" });
 });
 
 test("a client keeps its list of nodes while its endpoint has started no group", async () => {
