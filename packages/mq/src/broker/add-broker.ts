@@ -31,7 +31,7 @@ export function addBroker(node: OpenNode): Broker {
   const { maxEntryBytes } = node.groupOptions(PARTITION_OPTIONS);
   const topics = new LocalTopics(node.configState, maxEntryBytes);
   const logger = node.loggerFor("topics");
-  const reserve = new SpaceReserve(node.directory, logger);
+  const reserve = new SpaceReserve(node.directory, logger, () => node.configGroup.stopped === null);
   const partitions = new PartitionHost(
     () => !reserve.isTouched,
     () => reserve.spareBytes,

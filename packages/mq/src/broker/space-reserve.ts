@@ -16,6 +16,7 @@ const BYTES_PER_MS = 2 << 20;
 export class SpaceReserve {
   readonly #disk: DiskSpace;
   readonly #logger: Logger;
+  readonly #isRunning: () => boolean;
   #checkedMs = -Infinity;
   #intervalMs = MAX_CHECK_MS;
   #isTouched = false;
@@ -23,7 +24,12 @@ export class SpaceReserve {
   /** Runs while the reserve is touched, because an outdated result would reject the first send after an idle period. */
   #recheck: NodeJS.Timeout | undefined;
 
-  constructor({ path, fileSystem }: OpenNode["directory"], logger: Logger) {
+  constructor(
+    { path, fileSystem }: OpenNode["directory"],
+    logger: Logger,
+    isRunning: () => boolean,
+  ) {
+    this.#isRunning = isRunning;
     this.#disk = new DiskSpace(path, fileSystem);
     this.#logger = logger;
   }
@@ -58,9 +64,12 @@ export class SpaceReserve {
     this.#intervalMs = Math.min(MAX_CHECK_MS, Math.max(MIN_CHECK_MS, freeBytes / BYTES_PER_MS));
     const isTouched = freeBytes < reservedBytes(space);
     clearTimeout(this.#recheck);
-    this.#recheck = isTouched
-      ? setTimeout(() => void this.#check(), MAX_CHECK_MS).unref()
-      : undefined;
+    if (isTouched) {
+      this.#recheck = setTimeout(
+        () => this.#isRunning() && void this.#check(),
+        MAX_CHECK_MS,
+      ).unref();
+    }
     if (isTouched !== this.#isTouched) {
       this.#isTouched = isTouched;
       this.#logger.warn(
