@@ -3,9 +3,12 @@ import { expect, test } from "vitest";
 import { SpaceReserve } from "./space-reserve.ts";
 
 async function touchedReserve(isRunning: () => boolean) {
-  const disk = { freeBytes: 0, sizeBytes: 2 ** 30, reads: 0 };
+  const disk = { freeBytes: 0, sizeBytes: 2 ** 30, reads: 0, failures: 0 };
   const warnings: string[] = [];
-  const diskSpace = () => Promise.resolve({ ...disk, reads: disk.reads++ });
+  const diskSpace = () => {
+    disk.reads++;
+    return disk.failures-- > 0 ? Promise.reject(new Error("EIO")) : Promise.resolve({ ...disk });
+  };
   const directory = { path: "/data", fileSystem: { diskSpace } };
   const logger = { warn: (_facts: object, message: string) => warnings.push(message) };
   const reserve = new SpaceReserve(directory as never, logger as never, isRunning);
@@ -13,9 +16,9 @@ async function touchedReserve(isRunning: () => boolean) {
   return { disk, warnings, reserve };
 }
 
-test("the reserve notices freed space while nobody sends", async () => {
+test("the reserve notices freed space while nobody sends, also after a failed read", async () => {
   const { disk, warnings, reserve } = await touchedReserve(() => true);
-  disk.freeBytes = 2 ** 29;
+  Object.assign(disk, { freeBytes: 2 ** 29, failures: 1 });
   await until("the next check", () => warnings.length === 2);
   expect(reserve.isTouched).toBe(false);
 });

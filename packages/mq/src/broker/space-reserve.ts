@@ -1,6 +1,6 @@
 // Hot path: per batch of messages. No closures, and one promise per check.
 import type { OpenNode } from "@dt/cluster";
-import { DiskSpace } from "@dt/cluster/internal";
+import { DiskSpace, type Space } from "@dt/cluster/internal";
 import type { Logger } from "@dt/raft";
 import { reservedBytes } from "./reserved-bytes.ts";
 
@@ -56,20 +56,21 @@ export class SpaceReserve {
 
   async #check(): Promise<void> {
     const space = await this.#disk.read();
-    if (space === null) {
-      return;
+    if (space !== null) {
+      this.#update(space);
     }
+    clearTimeout(this.#recheck);
+    if (this.#isTouched) {
+      const recheck = (): void => void (this.#isRunning() && this.#check());
+      this.#recheck = setTimeout(recheck, MAX_CHECK_MS).unref();
+    }
+  }
+
+  #update(space: Space): void {
     const { freeBytes } = space;
     this.#spareBytes = Math.max(0, freeBytes - reservedBytes(space) / 2);
     this.#intervalMs = Math.min(MAX_CHECK_MS, Math.max(MIN_CHECK_MS, freeBytes / BYTES_PER_MS));
     const isTouched = freeBytes < reservedBytes(space);
-    clearTimeout(this.#recheck);
-    if (isTouched) {
-      this.#recheck = setTimeout(
-        () => this.#isRunning() && void this.#check(),
-        MAX_CHECK_MS,
-      ).unref();
-    }
     if (isTouched !== this.#isTouched) {
       this.#isTouched = isTouched;
       this.#logger.warn(
