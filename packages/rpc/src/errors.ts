@@ -16,23 +16,23 @@ export type RpcFault =
       readonly detail: Buffer | null;
     }
   /**
-   * The deadline expired. The request may have been executed if it was sent.
+   * The deadline expired. A sent request may have been executed.
    * Remedy: Retry if it is safe.
    */
   | { readonly code: "DT_RPC_TIMEOUT"; readonly timeoutMs: number; readonly wasSent: boolean }
   /**
-   * The connection failed during the call; see `cause`. The request may have been executed if it was sent.
+   * The connection failed during the call; see `cause`. A sent request may have been executed.
    * Remedy: Retry if it is safe.
    */
   | { readonly code: "DT_RPC_CONNECTION_LOST"; readonly wasSent: boolean }
-  /** This side closed the connection. The request may have been executed if it was sent. */
+  /** This side closed the connection. A sent request may have been executed. */
   | { readonly code: "DT_RPC_CLOSED"; readonly wasSent: boolean }
   /**
    * The peer accepts no new calls on this connection.
    * Remedy: Retry later, or on another server.
    */
   | { readonly code: "DT_RPC_STOPPING" }
-  /** The caller cancelled, or its request iterable threw. The request may have been executed if it was sent. */
+  /** The caller cancelled, or its request iterable threw. A sent request may have been executed. */
   | {
       readonly code: "DT_RPC_CANCELLED";
       readonly wasSent: boolean;

@@ -178,7 +178,6 @@ export class HostedGroups {
       return await this.#raft.addGroup<never>({
         groupId,
         incarnation: entry.incarnation,
-        isClusterWide: true,
         members,
         // The first witness only. The group's log records later ones.
         witness: {

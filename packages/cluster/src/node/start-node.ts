@@ -263,6 +263,7 @@ class NodeHost {
         zone: settings.labels.zone,
         leaderPriority: (id, groupId) => this.#metadata?.leaderPriority(id, groupId) ?? 0,
         stores: directory.peers,
+        uniqueGroupIds: true,
         cluster: { groupId: CONFIG_GROUP_ID, onAbandoned: (error) => this.#onAbandoned(error) },
         rpcServer: {
           ...rpc,
@@ -448,7 +449,6 @@ class NodeHost {
       firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
       // A new cluster does not wait for initial members that have not started yet.
       assumedLevel: KNOWN_FEATURE_LEVEL,
-      isClusterWide: true,
       rebuildPeers: (error) => (canRebuild(error, storage) ? peers : null),
       onFailed: (error) => {
         this.#isOutdated = error.cause instanceof DiscardedEntryError;

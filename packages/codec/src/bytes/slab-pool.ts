@@ -7,7 +7,7 @@ import * as is from "../options/rules.ts";
 export interface SlabPoolOptions {
   /** Size of each slab in bytes, 1..2^30. Default 64 KiB, the size of one socket read. */
   readonly slabBytes?: number;
-  /** Maximum number of free slabs to keep; further ones are garbage collected. 0 keeps none. Default 64. */
+  /** Maximum free slabs to keep; further ones are garbage collected. 0 keeps none. Default 64. */
   readonly maxFreeSlabs?: number;
   /** Detects use after release, at the cost of one allocation per release. Default false. */
   readonly debug?: boolean;

@@ -16,7 +16,7 @@ export interface DispatcherOptions {
   /** Scratch buffers for the fibers of all groups. Default: unpooled buffers of 64 KiB. */
   readonly buffers?: BufferPool;
   /**
-   * Maximum number of runnables resumed per turn before yielding to timers and I/O, 1 to 1,000,000. Default
+   * Maximum runnables resumed per turn before yielding to timers and I/O, 1 to 1,000,000. Default
    * 1000. A lower value reduces I/O latency under load; a higher one saves event loop iterations.
    */
   readonly turnBudget?: number;

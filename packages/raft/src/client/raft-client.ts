@@ -106,7 +106,7 @@ export interface RaftClientOptions {
   /** Interval between membership refreshes in milliseconds. Default 5000. */
   readonly refreshMs?: number | undefined;
   /**
-   * Maximum number of calls per group that may wait for a leader or for connection capacity. Further calls fail
+   * Maximum calls per group that may wait for a leader or for connection capacity. Further calls fail
    * with DT_RPC_FLOW_CONTROL. Default 500,000, which takes about 270 MB with small keys and values.
    */
   readonly maxWaitingCalls?: number | undefined;

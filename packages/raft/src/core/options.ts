@@ -31,7 +31,7 @@ export interface CoreOptions {
   readonly checkQuorum: boolean;
   /** Maximum bytes of entries in one append message. A single larger entry is sent on its own. Default 1 MiB. */
   readonly maxAppendBytes: number;
-  /** Maximum number of unacknowledged append messages per follower. Default 256. */
+  /** Maximum unacknowledged append messages per follower. Default 256. */
   readonly windowAppends: number;
   /**
    * Maximum unacknowledged bytes of entries per follower. Reduced while more than two groups on the

@@ -13,14 +13,14 @@ export interface GroupOptions extends Partial<CoreOptions> {
    * faster if the election timeout range spans fewer than four ticks. Default 50.
    */
   readonly tickMs?: number;
-  /** Maximum number of pending writes. Further writes fail with DT_RAFT_PROPOSALS_FULL. Default 50,000. */
+  /** Maximum pending writes. Further writes fail with DT_RAFT_PROPOSALS_FULL. Default 50,000. */
   readonly maxPendingProposals?: number;
   /**
    * Maximum total size of pending writes in bytes. Default 256 MiB. Writes of up to 1/16,384 of it, 16 KiB by default, may exceed it by
    * a sixteenth, so that bulk writers are rejected first.
    */
   readonly maxPendingBytes?: number;
-  /** Maximum number of reads waiting for confirmation. Default 100,000. */
+  /** Maximum reads waiting for confirmation. Default 100,000. */
   readonly maxPendingReads?: number;
   /**
    * Maximum bytes of committed entries that a leader holds in memory because its own disk has not synced them. Beyond
@@ -51,7 +51,7 @@ export interface GroupOptions extends Partial<CoreOptions> {
   readonly snapshotTailBytes?: number;
   /** Chunk size of a snapshot transfer in bytes. Must fit in a frame. Default 256 KiB. */
   readonly snapshotChunkBytes?: number;
-  /** Maximum number of unacknowledged chunks in a snapshot transfer. Default 4. */
+  /** Maximum unacknowledged chunks in a snapshot transfer. Default 4. */
   readonly snapshotWindowChunks?: number;
   /**
    * A snapshot transfer fails after this many milliseconds without a response. The next attempt resumes it.

@@ -1,5 +1,4 @@
 import { membersOf } from "../core/membership/membership.ts";
-import type { NodeId } from "../core/message.ts";
 import { RaftError } from "../errors.ts";
 import { isUnrepairable } from "../node/recovery/log-repair.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
@@ -53,14 +52,6 @@ export class HostedGroup<R> {
   /** Settles when the removal completes. Null if none is in progress. */
   get removing(): Promise<void> | null {
     return this.#removing;
-  }
-
-  /** Whether the id is known to name this group on that node too. A node that is not a member may use it for its own group. */
-  sharesId(nodeId: NodeId): boolean {
-    return (
-      this.#served.isClusterWide === true ||
-      this.group?.configuration.members.some((member) => member.nodeId === nodeId) === true
-    );
   }
 
   /** Call once. Rejects with DT_RAFT_GROUP_STOPPED if the group is aborted while opening. */

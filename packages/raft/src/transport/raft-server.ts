@@ -91,7 +91,6 @@ const SERVED_GROUP_NAMES: OptionNames<ServedGroup<never>> = {
   assumedLevel: true,
   firstTerm: true,
   rebuildPeers: true,
-  isClusterWide: true,
   onMemberChange: true,
   onFailed: true,
   onLeading: true,
@@ -112,6 +111,7 @@ const RAFT_SERVER_CONFIG_NAMES: OptionNames<RaftServerConfig> = {
   leaderPriority: true,
   failoverBehindProxy: true,
   probeMtu: true,
+  uniqueGroupIds: true,
   maxSnapshotSends: true,
   maxSnapshotReceives: true,
 };
@@ -609,22 +609,16 @@ export class RaftServer {
       this.#config.zone,
     );
     const address = addressText(this.#self.address);
-    const known = groupIds === null ? undefined : this.#knownNodes();
+    const known = groupIds !== null && this.#config.uniqueGroupIds ? this.#knownNodes() : undefined;
     return { ...reply, wallMs: this.#clock.wallMs(), address, known };
   }
 
-  /**
-   * The nodes to which a client may fail over, whichever group it uses. Undefined until a group has started, because the
-   * result would replace the complete list that a client has.
-   */
+  /** Undefined until a group has started, because the result would replace the complete list that a client has. */
   #knownNodes(): KnownNodes | undefined {
-    const members = this.transport.knownMembers();
-    if (members.length === 0 && this.groups().length === 0) {
-      return undefined;
-    }
-    const hosted = [...this.#hosted.values()];
-    const others = members.filter(({ nodeId }) => hosted.every((each) => each.sharesId(nodeId)));
-    return { nodes: [{ ...this.#self.address, nodeId: this.nodeId }, ...others] };
+    const others = this.transport.knownMembers();
+    return others.length === 0 && this.groups().length === 0
+      ? undefined
+      : { nodes: [{ ...this.#self.address, nodeId: this.nodeId }, ...others] };
   }
 }
 

@@ -13,6 +13,7 @@ export function checkSettings(settings: {
   readonly leaderPriority?: unknown;
   readonly failoverBehindProxy?: unknown;
   readonly probeMtu?: unknown;
+  readonly uniqueGroupIds?: unknown;
   readonly maxSnapshotSends?: number;
   readonly maxSnapshotReceives?: number;
 }): void {
@@ -22,6 +23,7 @@ export function checkSettings(settings: {
     leaderPriority: is.optional(is.func),
     failoverBehindProxy: is.optional(is.boolean),
     probeMtu: is.optional(is.boolean),
+    uniqueGroupIds: is.optional(is.boolean),
     maxSnapshotSends: limit,
     maxSnapshotReceives: limit,
   });

@@ -65,8 +65,6 @@ export interface ServedGroup<R> extends GroupHooks {
    * @internal
    */
   readonly rebuildPeers?: (error: unknown) => readonly Member[] | null;
-  /** No other node has a different group with this id, so clients may look for it on any node. @internal */
-  readonly isClusterWide?: boolean;
   /** Called before a client's change of the members starts. The result receives the work. @internal */
   readonly onMemberChange?: MemberChangeHook | undefined;
   /** Called once if the group stops because its log or state machine failed. */
@@ -135,7 +133,12 @@ export interface RaftServerConfig {
    * A leader with a wrong MTU then steps down even if no large write reaches it. Default: false.
    */
   readonly probeMtu?: boolean | undefined;
-  /** Maximum numbers of concurrent snapshot sends and receives across all groups. Default 2 each. */
+  /**
+   * Declares that no two groups share an id. Idle clients and replica readers then discover
+   * all nodes. Default: false.
+   */
+  readonly uniqueGroupIds?: boolean | undefined;
+  /** Maximum concurrent snapshot sends and receives across all groups. Default 2 each. */
   readonly maxSnapshotSends?: number;
   /** See `maxSnapshotSends`. Default 2. */
   readonly maxSnapshotReceives?: number;

@@ -37,6 +37,7 @@ async function startNode(
   groups: readonly number[],
   listen: Endpoint = own,
   members: readonly Member[] = [own],
+  config: { uniqueGroupIds?: boolean } = { uniqueGroupIds: true },
 ) {
   const { host, port } = listen;
   const server = new RaftServer({
@@ -44,6 +45,7 @@ async function startNode(
     nodeId: own.nodeId,
     members,
     listen: { host, port },
+    ...config,
   });
   onTestFinished(() => server.close(0));
   for (const groupId of groups) {
@@ -443,11 +445,11 @@ function readAnywhere(client: RaftClient, groupId: number): Promise<number> {
 }
 
 /** Group 1 is on both nodes, and group 7 only on node 2. */
-async function startUnevenPair() {
+async function startUnevenPair(config?: { uniqueGroupIds?: boolean }) {
   const [one, two] = (await namedMembers()).map((member) => ({ ...member, ...loopback(member) }));
   assert.ok(one !== undefined && two !== undefined);
-  const first = await startNode(one, [1], one, [one, two]);
-  const second = await startNode(two, [1, 7], two, [one, two]);
+  const first = await startNode(one, [1], one, [one, two], config);
+  const second = await startNode(two, [1, 7], two, [one, two], config);
   return { one, two, first, second };
 }
 
@@ -472,13 +474,13 @@ test("a client that has read one group reaches another after the loss of its onl
   assert.equal(await readAnywhere(client, 7), 2);
 });
 
-test("a client does not fail over to another node's own group with the same id", async () => {
-  const { one, two, first, second } = await startUnevenPair();
-  await addGroup(first, 9, [one]);
-  await addGroup(second, 9, [two]);
+test("by default, a client does not fail over to another node's own group with the same id", async () => {
+  const { one, two, first, second } = await startUnevenPair({});
   const client = clientOf([one], undefined, 600_000);
   await client.connectTo(one);
   await client.status(one);
+  await addGroup(first, 9, [one]);
+  await addGroup(second, 9, [two]);
   await first.close(0);
   await assert.rejects(servedBy(client, 9, 2000), { code: "DT_RAFT_NO_LEADER" });
 });
