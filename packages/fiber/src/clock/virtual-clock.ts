@@ -8,7 +8,7 @@ export interface VirtualClockOptions {
   /** The initial value of `wallMs`, in ms since the epoch. Default: 2020-01-01T00:00:00Z. */
   readonly wallStartMs?: number;
   /**
-   * Maximum number of callbacks at one instant before the clock throws DT_FIBER_CLOCK_LIVELOCK. A
+   * Maximum callbacks at one instant before the clock throws DT_FIBER_CLOCK_LIVELOCK. A
    * value below 1 throws DT_FIBER_OPTIONS. Default 10,000,000.
    */
   readonly maxCallbacksPerInstant?: number;

@@ -86,7 +86,7 @@ export interface ListOptions extends RevisionOptions {
   readonly recursive?: boolean | undefined;
   /** Continues after this key, usually the last key of the previous page. The key does not have to exist. */
   readonly startAfter?: string | undefined;
-  /** Maximum number of entries on the page. The default and upper bound is the server's page size, 1000. */
+  /** Maximum entries on the page. The default and upper bound is the server's page size, 1000. */
   readonly limit?: number | undefined;
   /** Default `key`. Any other field returns a single page and makes the server scan the whole range. */
   readonly sortBy?: SortField | undefined;
