@@ -177,6 +177,7 @@ export class HostedGroups {
     try {
       return await this.#raft.addGroup<never>({
         groupId,
+        hasUniqueId: true,
         incarnation: entry.incarnation,
         members,
         // The first witness only. The group's log records later ones.

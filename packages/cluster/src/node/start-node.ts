@@ -263,7 +263,6 @@ class NodeHost {
         zone: settings.labels.zone,
         leaderPriority: (id, groupId) => this.#metadata?.leaderPriority(id, groupId) ?? 0,
         stores: directory.peers,
-        uniqueGroupIds: true,
         cluster: { groupId: CONFIG_GROUP_ID, onAbandoned: (error) => this.#onAbandoned(error) },
         rpcServer: {
           ...rpc,
@@ -441,6 +440,7 @@ class NodeHost {
     this.#addresses = new AddressChange({ ...node, logger, seeds, lastKnown });
     const served: ServedGroup<KvResult> = {
       groupId: CONFIG_GROUP_ID,
+      hasUniqueId: true,
       stateMachine,
       log,
       snapshots,

@@ -44,6 +44,11 @@ export class HostedGroup<R> {
     this.#host = host;
   }
 
+  /** See `ServedGroup.hasUniqueId`. */
+  get hasUniqueId(): boolean {
+    return this.#served.hasUniqueId === true;
+  }
+
   /** The group is closed. Its id can be added again unless a removal is in progress. */
   get isOver(): boolean {
     return this.#isOver;

@@ -91,6 +91,7 @@ const SERVED_GROUP_NAMES: OptionNames<ServedGroup<never>> = {
   assumedLevel: true,
   firstTerm: true,
   rebuildPeers: true,
+  hasUniqueId: true,
   onMemberChange: true,
   onFailed: true,
   onLeading: true,
@@ -609,8 +610,16 @@ export class RaftServer {
       this.#config.zone,
     );
     const address = addressText(this.#self.address);
-    const known = groupIds !== null && this.#config.uniqueGroupIds ? this.#knownNodes() : undefined;
+    const known = groupIds !== null && this.#hasUniqueIds() ? this.#knownNodes() : undefined;
     return { ...reply, wallMs: this.#clock.wallMs(), address, known };
+  }
+
+  /** A client that fails over to this node cannot reach a different group under the id that it uses. */
+  #hasUniqueIds(): boolean {
+    return (
+      this.#config.uniqueGroupIds === true ||
+      [...this.#hosted.values()].every(({ hasUniqueId }) => hasUniqueId)
+    );
   }
 
   /** Undefined until a group has started, because the result would replace the complete list that a client has. */

@@ -65,6 +65,8 @@ export interface ServedGroup<R> extends GroupHooks {
    * @internal
    */
   readonly rebuildPeers?: (error: unknown) => readonly Member[] | null;
+  /** Like `RaftServerConfig.uniqueGroupIds`, for this group alone. @internal */
+  readonly hasUniqueId?: boolean;
   /** Called before a client's change of the members starts. The result receives the work. @internal */
   readonly onMemberChange?: MemberChangeHook | undefined;
   /** Called once if the group stops because its log or state machine failed. */
@@ -135,7 +137,7 @@ export interface RaftServerConfig {
   readonly probeMtu?: boolean | undefined;
   /**
    * Declares that no two groups share an id. Idle clients and replica readers then discover
-   * all nodes. Default: false.
+   * this node's peers. Default: false.
    */
   readonly uniqueGroupIds?: boolean | undefined;
   /** Maximum concurrent snapshot sends and receives across all groups. Default 2 each. */

@@ -3,9 +3,12 @@ import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 import { MEMBER_ROLE } from "../../transport/handshake/membership-check.ts";
+import { STATUS_COMMAND } from "../../transport/wire/commands.ts";
+import { decodeStatusReply, encodeGroupIds, NO_GROUPS } from "../../transport/wire/status-codec.ts";
 
 /** Minimum interval between probes of one node. */
 const PAUSE_MS = 500;
+const PROBE_MS = 2000;
 
 /**
  * Tracks all nodes of the cluster, so that a client outlives its endpoints before it knows the members of a group. The nodes
@@ -72,11 +75,14 @@ export class ClusterNodes {
     }
   }
 
-  /** Another cluster may have taken over the address. Never rejects. */
+  /** Another cluster may have taken over the address. A node that lists no nodes may use a group id for its own group. Never rejects. */
   async #probe(node: MemberAddress): Promise<void> {
     const name = addressText(node);
     this.#probed.add(name);
-    if ((await this.#links.probe(node))?.clusterId === this.#clusterId) {
+    const reply = await this.#links.probe(node, (client) =>
+      client.call(STATUS_COMMAND, 0, PROBE_MS, encodeGroupIds, NO_GROUPS, decodeStatusReply),
+    );
+    if (reply?.known !== undefined && reply.clusterId === this.#clusterId) {
       this.#links.learn(node);
     }
     setTimeout(() => this.#probed.delete(name), PAUSE_MS).unref();

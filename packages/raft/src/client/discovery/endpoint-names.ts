@@ -82,7 +82,8 @@ export class EndpointNames {
       const count = (this.#probes.get(link) ?? 0) + 1;
       this.#probes.set(link, count);
       pauseMs = backoffMs(count, PAUSE_MS, MAX_PAUSE_MS);
-      if ((await this.#links.probe(link.endpoint))?.nodeId === nodeId) {
+      const peer = await this.#links.probe(link.endpoint, (client) => client.connection?.peer);
+      if (peer?.nodeId === nodeId) {
         this.#retire(link, connection);
       }
     }

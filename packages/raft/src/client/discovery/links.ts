@@ -1,5 +1,4 @@
-import { ignore } from "@dt/codec/internal";
-import type { ClientDeps, ClientTls, PeerInfo, RpcClient } from "@dt/rpc";
+import type { ClientDeps, ClientTls, RpcClient } from "@dt/rpc";
 import { Capability, createLookup } from "@dt/rpc/internal";
 import type { StatusReply } from "../../gen/raft.ts";
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
@@ -196,14 +195,20 @@ export class Links {
     }
   }
 
-  /** The node that a new connection to the endpoint reaches, or undefined if it fails. */
-  async probe({ host, port }: Endpoint): Promise<PeerInfo | undefined> {
+  /** Runs a query on a new connection to the endpoint. Resolves with undefined if either fails. */
+  async probe<T>(
+    { host, port }: Endpoint,
+    ask: (client: RpcClient) => T | Promise<T>,
+  ): Promise<T | undefined> {
     const probe = this.#create({ host, port });
+    const { client } = probe;
     this.#leaving.add(probe);
-    await probe.client.connect().catch(ignore);
-    const peer = probe.client.connection?.peer;
-    void probe.client.close().then(() => this.#leaving.delete(probe));
-    return peer;
+    const result = await client
+      .connect()
+      .then(() => ask(client))
+      .catch(() => undefined);
+    void client.close().then(() => this.#leaving.delete(probe));
+    return result;
   }
 
   /** Closes all connections without draining, because an abandoned node can have the id of a restored one. The links then reconnect. */
