@@ -7,7 +7,14 @@ import { startNode } from "../src/index.ts";
 const LOCAL_GROUP = 900;
 const PING = 256;
 
-test("an idle client does not fail over to a group that a node has added for itself", async () => {
+function applyBatch(entries: EntryCursor, results: null[]): void {
+  while (entries.next()) {
+    results.push(null);
+  }
+}
+
+/** Three nodes, and a client that has connected to the first one and made no call. */
+async function startCluster() {
   const members = (await freePorts(3)).map((port, at) => ({
     nodeId: at + 1,
     host: "127.0.0.1",
@@ -19,37 +26,48 @@ test("an idle client does not fail over to a group that a node has added for its
     const dataDir = `${directory}/${nodeId}`;
     const node = await startNode({ clusterId: "test", nodeId, members, dataDir });
     onTestFinished(() => node.close());
-    return { member, node };
+    const addLocalGroup = async () => {
+      const parts = { log: new MemoryLog(), stateMachine: { applyBatch } };
+      await node.raft.addGroup({ groupId: LOCAL_GROUP, members: [member], ...parts });
+      node.raft.commands(LOCAL_GROUP).on(PING, (request) => request.replyBytes(Buffer.alloc(0)));
+    };
+    return { member, node, addLocalGroup };
   };
   const [first, second] = await Promise.all(members.map(start));
   if (first === undefined || second === undefined) {
     expect.unreachable();
   }
-  await using client = new RaftClient({ endpoints: [first.member] });
+  const client = new RaftClient({ endpoints: [first.member], refreshMs: 600_000 });
+  onTestFinished(() => client.close());
   await client.connectTo(first.member);
   // The response to the client's own query for the nodes precedes this one.
   await client.status(first.member);
-  for (const { member, node } of [first, second]) {
-    const applyBatch = (entries: EntryCursor, results: null[]): void => {
-      while (entries.next()) {
-        results.push(null);
-      }
-    };
-    const parts = { log: new MemoryLog(), stateMachine: { applyBatch } };
-    await node.raft.addGroup({ groupId: LOCAL_GROUP, members: [member], ...parts });
-    node.raft.commands(LOCAL_GROUP).on(PING, (request) => request.replyBytes(Buffer.alloc(0)));
-  }
+  const ping = (groupId: number, timeoutMs?: number) =>
+    client.call(
+      PING,
+      groupId,
+      () => {},
+      null,
+      () => null,
+      { idempotent: true, timeoutMs },
+    );
+  return { first, second, client, ping };
+}
+
+test("an idle client does not fail over to a group that a node has added for itself", async () => {
+  const { first, second, client, ping } = await startCluster();
+  await Promise.all([first.addLocalGroup(), second.addLocalGroup()]);
   await first.node.close();
-  const options = { idempotent: true, timeoutMs: 3000 };
-  const call = client.call(
-    PING,
-    LOCAL_GROUP,
-    () => {},
-    null,
-    () => null,
-    options,
-  );
-  await expect(call).rejects.toMatchObject({ code: "DT_RAFT_NO_LEADER" });
-  const ports = () => client.endpoints().map(({ port }) => port);
-  expect(ports()).not.toContain(second.member.port);
+  await expect(ping(LOCAL_GROUP, 3000)).rejects.toMatchObject({ code: "DT_RAFT_NO_LEADER" });
+  expect(client.endpoints().map(({ port }) => port)).not.toContain(second.member.port);
+});
+
+test("an idle client forgets the other nodes when its endpoint adds a group for itself", async () => {
+  const { first, client, ping } = await startCluster();
+  await first.addLocalGroup();
+  // The search refreshes the nodes.
+  await ping(LOCAL_GROUP, 60_000);
+  await first.node.close();
+  await expect(ping(LOCAL_GROUP + 1, 2000)).rejects.toMatchObject({ code: "DT_RAFT_NO_LEADER" });
+  expect(client.endpoints()).toHaveLength(1);
 });

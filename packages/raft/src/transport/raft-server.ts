@@ -610,7 +610,7 @@ export class RaftServer {
       this.#config.zone,
     );
     const address = addressText(this.#self.address);
-    const known = groupIds !== null && this.#hasUniqueIds() ? this.#knownNodes() : undefined;
+    const known = groupIds === null ? undefined : this.#knownNodes();
     return { ...reply, wallMs: this.#clock.wallMs(), address, known };
   }
 
@@ -625,9 +625,11 @@ export class RaftServer {
   /** Undefined until a group has started, because the result would replace the complete list that a client has. */
   #knownNodes(): KnownNodes | undefined {
     const others = this.transport.knownMembers();
-    return others.length === 0 && this.groups().length === 0
-      ? undefined
-      : { nodes: [{ ...this.#self.address, nodeId: this.nodeId }, ...others] };
+    if (others.length === 0 && this.groups().length === 0) {
+      return undefined;
+    }
+    const self = { ...this.#self.address, nodeId: this.nodeId };
+    return { nodes: this.#hasUniqueIds() ? [self, ...others] : [] };
   }
 }
 

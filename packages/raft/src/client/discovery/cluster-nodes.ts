@@ -82,7 +82,7 @@ export class ClusterNodes {
     const reply = await this.#links.probe(node, (client) =>
       client.call(STATUS_COMMAND, 0, PROBE_MS, encodeGroupIds, NO_GROUPS, decodeStatusReply),
     );
-    if (reply?.known !== undefined && reply.clusterId === this.#clusterId) {
+    if (reply?.clusterId === this.#clusterId && (reply.known?.nodes.length ?? 0) > 0) {
       this.#links.learn(node);
     }
     setTimeout(() => this.#probed.delete(name), PAUSE_MS).unref();
