@@ -171,6 +171,9 @@ export class RaftServer {
     onEnded: (hosted) => {
       if (this.#hosted.get(hosted.groupId) === hosted) {
         this.#hosted.delete(hosted.groupId);
+        if (this.#closing !== null) {
+          this.#closedIds.push(hosted.groupId);
+        }
       }
     },
   };
@@ -184,6 +187,8 @@ export class RaftServer {
   readonly #preferred: PreferredLeaders | undefined;
   #listening: Promise<number> | null = null;
   #closing: Promise<void> | null = null;
+  /** The groups that `close` has ended. The node still has their data, so a client must not conclude that they do not exist. */
+  readonly #closedIds: number[] = [];
 
   /** Throws DT_RAFT_OPTIONS listing every problem of the member list. */
   constructor(config: RaftServerConfig, deps: RaftServerDeps = {}) {
@@ -600,12 +605,13 @@ export class RaftServer {
         },
         leader: group.leader(),
       }));
+    const starting = [...this.#hosted.values()].filter(({ group }) => group === null);
     const reply = toStatusReply(
       this.nodeId,
       this.#config.clusterId,
       this.#clock.nowMs() - this.#startedAtMs,
       groups,
-      [...this.#hosted.values()].filter(({ group }) => group === null).map(idOf),
+      [...starting.map(idOf), ...this.#closedIds],
       this.transport.rejections(),
       this.#config.zone,
     );
@@ -622,10 +628,10 @@ export class RaftServer {
     );
   }
 
-  /** Undefined until a group has started, because the result would replace the complete list that a client has. */
+  /** Undefined until a group has started and while the node closes, because the result would replace the complete list that a client has. */
   #knownNodes(): KnownNodes | undefined {
     const others = this.transport.knownMembers();
-    if (others.length === 0 && this.groups().length === 0) {
+    if (this.#closing !== null || (others.length === 0 && this.groups().length === 0)) {
       return undefined;
     }
     const self = { ...this.#self.address, nodeId: this.nodeId };

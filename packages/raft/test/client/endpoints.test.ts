@@ -391,6 +391,24 @@ test("only a call for any member is retried after its replica has failed", async
   await assert.rejects(call(false), { code: "DT_RAFT_OUTCOME_UNKNOWN" });
 });
 
+test("a stopping node does not deny that it hosts a group that it has closed", async () => {
+  const [port = 0] = await freePorts(1);
+  const one = { nodeId: 1, host: "127.0.0.1", port };
+  const server = await startNode(one, [1]);
+  const log = new MemoryLog();
+  const closed = Promise.withResolvers<void>();
+  log.close = () => closed.promise;
+  await server.addGroup({ groupId: 2, stateMachine: nothing, log, options: QUICK });
+  const closing = server.close(0);
+  try {
+    await until("group 1 is closed", () => server.group(1) === null);
+    await assert.rejects(servedBy(clientOf([one]), 1, 1500), { code: "DT_RAFT_NO_LEADER" });
+  } finally {
+    closed.resolve();
+    await closing;
+  }
+});
+
 test("a call waits for a group that is assigned to a node but not yet open", async () => {
   const [port = 0] = await freePorts(1);
   const one = { nodeId: 1, host: "127.0.0.1", port };
