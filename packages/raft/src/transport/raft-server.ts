@@ -171,9 +171,6 @@ export class RaftServer {
     onEnded: (hosted) => {
       if (this.#hosted.get(hosted.groupId) === hosted) {
         this.#hosted.delete(hosted.groupId);
-        if (this.#closing !== null) {
-          this.#closedIds.push(hosted.groupId);
-        }
       }
     },
   };
@@ -187,8 +184,6 @@ export class RaftServer {
   readonly #preferred: PreferredLeaders | undefined;
   #listening: Promise<number> | null = null;
   #closing: Promise<void> | null = null;
-  /** The groups that `close` has ended. The node still has their data, so a client must not conclude that they do not exist. */
-  readonly #closedIds: number[] = [];
 
   /** Throws DT_RAFT_OPTIONS listing every problem of the member list. */
   constructor(config: RaftServerConfig, deps: RaftServerDeps = {}) {
@@ -605,19 +600,19 @@ export class RaftServer {
         },
         leader: group.leader(),
       }));
-    const starting = [...this.#hosted.values()].filter(({ group }) => group === null);
     const reply = toStatusReply(
       this.nodeId,
       this.#config.clusterId,
       this.#clock.nowMs() - this.#startedAtMs,
       groups,
-      [...starting.map(idOf), ...this.#closedIds],
+      [...this.#hosted.values()].filter(({ group }) => group === null).map(idOf),
       this.transport.rejections(),
       this.#config.zone,
     );
     const address = addressText(this.#self.address);
     const known = groupIds === null ? undefined : this.#knownNodes();
-    return { ...reply, wallMs: this.#clock.wallMs(), address, known };
+    const isStopping = this.#closing === null ? undefined : true;
+    return { ...reply, wallMs: this.#clock.wallMs(), address, known, isStopping };
   }
 
   /** A client that fails over to this node cannot reach a different group under the id that it uses. */

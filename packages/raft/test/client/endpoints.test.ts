@@ -391,7 +391,7 @@ test("only a call for any member is retried after its replica has failed", async
   await assert.rejects(call(false), { code: "DT_RAFT_OUTCOME_UNKNOWN" });
 });
 
-test("a stopping node does not deny that it hosts a group that it has closed", async () => {
+test("a client does not conclude from a stopping node that a group is missing", async () => {
   const [port = 0] = await freePorts(1);
   const one = { nodeId: 1, host: "127.0.0.1", port };
   const server = await startNode(one, [1]);
@@ -402,7 +402,10 @@ test("a stopping node does not deny that it hosts a group that it has closed", a
   const closing = server.close(0);
   try {
     await until("group 1 is closed", () => server.group(1) === null);
-    await assert.rejects(servedBy(clientOf([one]), 1, 1500), { code: "DT_RAFT_NO_LEADER" });
+    const client = clientOf([one]);
+    await assert.rejects(servedBy(client, 1, 1500), { code: "DT_RAFT_NO_LEADER" });
+    // A client of 0.5.0 asks for the other members only if the node denies the group.
+    assert.deepEqual((await client.status(one)).idleGroups, []);
   } finally {
     closed.resolve();
     await closing;

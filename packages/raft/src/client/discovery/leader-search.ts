@@ -231,7 +231,8 @@ export class LeaderSearch {
     await link.client.connect();
     const reply = await this.#asks.ask(link, groupId);
     const group = reply.groups.find((each) => each.groupId === groupId);
-    const hasGroup = group !== undefined || reply.idleGroups.includes(groupId);
+    const hasGroup =
+      group !== undefined || reply.idleGroups.includes(groupId) || reply.isStopping === true;
     // A stopped group reports its last role, which may be leader.
     const isServing = group?.stoppedCode === "" && this.#events.isAbandoned?.(group) !== true;
     const leads = isServing && group.role === Role.leader;
