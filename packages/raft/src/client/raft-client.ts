@@ -98,7 +98,7 @@ const MAX_TIMER_MS = 0x7fff_ffff;
 export interface RaftClientOptions {
   /**
    * One or more cluster nodes, as objects or as a string such as `"db-1:7001,db-2:7001"`. Once connected,
-   * the client discovers the others. A host name may resolve to several nodes, and its addresses may change.
+   * the client discovers the others; see `uniqueGroupIds`. A host name may resolve to several nodes, and its addresses may change.
    */
   readonly endpoints: string | readonly Endpoint[];
   /** Default timeout of a call in milliseconds, including retries. Default 10,000. */

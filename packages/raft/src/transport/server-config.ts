@@ -136,7 +136,7 @@ export interface RaftServerConfig {
    */
   readonly probeMtu?: boolean | undefined;
   /**
-   * Declares that no two groups share an id. Idle clients and replica readers then discover
+   * Declares that group ids are unique cluster-wide. Idle and stale-reading clients then discover
    * this node's peers. Default: false.
    */
   readonly uniqueGroupIds?: boolean | undefined;
