@@ -11,6 +11,7 @@ interface Options {
   readonly workers: number;
   readonly focus?: string;
   readonly log?: true;
+  readonly paths?: true;
   readonly coverage?: string;
   readonly file?: string;
   readonly title?: string;
@@ -40,6 +41,8 @@ async function search(seeds: number[] | undefined, options: Options): Promise<vo
     }
   }
   const known = new Map(KNOWN_FAILURES.map((finding) => [finding, [] as number[]]));
+  /** By path, the number of seeds that have reached it. */
+  const reached = new Map<string, number>();
   const lines = new Map<string, number[]>();
   let [next, failed, virtualMs] = [first, 0, 0];
   const work = async (): Promise<void> => {
@@ -65,6 +68,9 @@ async function search(seeds: number[] | undefined, options: Options): Promise<vo
       }
       failed += Number(report !== "");
       virtualMs += result.virtualMs;
+      for (const [path, count] of Object.entries(result.reached)) {
+        reached.set(path, (reached.get(path) ?? 0) + Math.sign(count));
+      }
       known.forEach(
         (found, finding) =>
           result.failures.some((each) => explains(finding, each, result)) &&
@@ -83,6 +89,11 @@ async function search(seeds: number[] | undefined, options: Options): Promise<vo
     ? []
     : lines.set(coverage, [...lines.values()].flat())) {
     console.log(`${name}: ${counts.filter(Boolean).length} of ${counts.length} lines`);
+  }
+  if (options.paths === true) {
+    [...reached]
+      .toSorted(([, a], [, b]) => b - a)
+      .forEach(([path, count]) => console.log(`${path}: ${count} seeds`));
   }
   known.forEach(
     (found, { id }) =>
@@ -108,6 +119,7 @@ const program: Command = new Command("npm run simulate --")
     "names of layouts, workloads, faults or procedures, separated by commas; they replace the seed's choice of their kind",
   )
   .option("--log", "add the output of all processes to the story")
+  .option("--paths", "count the seeds that reach each workload, fault, procedure and listed path")
   .option("--coverage <folder>", "count the executed lines of a package, such as packages/cluster")
   .option("--file <path>", "run a scenario of this built module instead of a random story")
   .option("--title <title>", "the title of that scenario")

@@ -1,7 +1,7 @@
 import { MqClient, type GroupConsumer, type ReceivedMessage } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
 import { Application } from "../../src/cluster-sim/workloads/application.ts";
-import { TopicHistory } from "../../src/cluster-sim/workloads/topic-history.ts";
+import { TopicHistory } from "../../src/cluster-sim/workloads/mq/topic-history.ts";
 import { inProcess, TIMEOUT_MS, until, type ScriptedCluster } from "./scripted-cluster.ts";
 
 /** Acknowledged messages between two faults. */

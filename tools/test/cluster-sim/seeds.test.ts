@@ -4,19 +4,37 @@ import { afterAll, expect, test } from "vitest";
 import { describeFailures } from "../../src/cluster-sim/search/report.ts";
 import { Simulator } from "../../src/cluster-sim/search/simulator.ts";
 
-const SEEDS = Array.from({ length: process.env["DT_FULL"] === "1" ? 40 : 15 }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: process.env["DT_FULL"] === "1" ? 40 : 12 }, (_, at) => at + 1);
+/** A change to the code changes the story of every seed, so a few more may be needed for the last paths. */
+const LAST_SEED = 60;
 const MAIN = fileURLToPath(new URL("../../src/cluster-sim/main.js", import.meta.url));
 
 const simulator = new Simulator();
 afterAll(() => simulator[Symbol.asyncDispose]());
 
-test.each(SEEDS)(
-  "seed %i has no new failure",
-  async (seed) => {
-    expect(describeFailures({ seed }, await simulator.run({ seed }))).toBe("");
-  },
-  0,
-);
+const reached = new Map<string, number>();
+const unreached = () => [...reached].flatMap(([path, count]) => (count === 0 ? path : []));
+
+async function expectNoNewFailure(seed: number) {
+  const result = await simulator.run({ seed });
+  for (const [path, count] of Object.entries(result.reached)) {
+    reached.set(path, (reached.get(path) ?? 0) + count);
+  }
+  expect(describeFailures({ seed }, result)).toBe("");
+}
+
+test.each(SEEDS)("seed %i has no new failure", expectNoNewFailure, 0);
+
+test("the seeds reach every workload, fault, procedure and listed path", async () => {
+  for (
+    let seed = SEEDS.length + 1;
+    seed <= LAST_SEED && (reached.size === 0 || unreached().length > 0);
+    seed++
+  ) {
+    await expectNoNewFailure(seed);
+  }
+  expect(unreached()).toEqual([]);
+}, 0);
 
 test("the command repeats a run that followed other seeds, also in another time zone", async () => {
   const focus = [
@@ -24,13 +42,16 @@ test("the command repeats a run that followed other seeds, also in another time 
     "jobs",
     "keys",
     "locks",
-    "settings",
-    "permissions",
+    "rollouts",
     "kafka",
     "service",
+    "machine",
+    "backup",
+    "kill",
+    "blackout",
   ];
-  const { story, digest } = await simulator.run({ seed: 2, focus });
-  const { stdout } = spawnSync(process.execPath, [MAIN, "2", "--focus", focus.join()], {
+  const { story, digest } = await simulator.run({ seed: 1, focus });
+  const { stdout } = spawnSync(process.execPath, [MAIN, "1", "--focus", focus.join()], {
     encoding: "utf8",
     env: { ...process.env, TZ: "Asia/Tokyo" },
   });

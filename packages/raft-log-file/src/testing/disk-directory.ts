@@ -19,6 +19,11 @@ export class DiskDirectory {
     return this.#names;
   }
 
+  /** The entries at the last `sync`. */
+  get durableNames(): ReadonlyMap<string, DiskNode> {
+    return this.#durable;
+  }
+
   /** Changes entries. The change is not durable until the next `sync`. */
   change(apply: (names: Names) => void): void {
     apply(this.#names);

@@ -40,6 +40,11 @@ export class DiskInode {
     return this.#cached.subarray(0, this.#size);
   }
 
+  /** Like `content`, for the bytes that any power loss keeps. */
+  durableContent(): Buffer {
+    return this.#durable.subarray(0, this.#durableSize);
+  }
+
   /** Replaces the contents durably. */
   replace(content: Buffer): void {
     this.#cached = Buffer.from(content);
@@ -117,7 +122,8 @@ export class DiskInode {
   /** Returns the file after a power loss. It extends to the last surviving sector. */
   afterCrash(choices: SectorChoices): DiskInode {
     const inode = new DiskInode(this.number);
-    inode.replace(this.#durable.subarray(0, this.#durableSize));
+    inode.#durable = Buffer.from(this.durableContent());
+    inode.#durableSize = this.#durableSize;
     for (const [sector, versions] of this.#dirty) {
       if (choices.sectors(sector)) {
         const version = choices.version?.(versions.length) ?? versions.length - 1;

@@ -8,6 +8,7 @@ import { MARK } from "../workloads/application.ts";
 
 /** Longer than the longest backoff of the reconciler. */
 const SETTLE_MS = 90_000;
+const RETURN_MS = 5000;
 const CLEANUP_MS = 30_000;
 /** A node reports a full disk until its next retry, for up to a minute. Four reruns cover that. */
 const NO_SPACE_PAUSE_MS = 15_000;
@@ -21,7 +22,7 @@ export async function settle(cluster: Cluster): Promise<void> {
   const problems = await world.waitFor(SETTLE_MS, () => {
     const groups = groupsOn(cluster.machines);
     const ofNodes = membershipProblems(cluster, groups[0]);
-    ofNodes.push(...Array.from(cluster.faults, ({ name }) => name));
+    ofNodes.push(...cluster.faults.names);
     return ofNodes.length > 0
       ? ofNodes
       : groups.flatMap((group) =>
@@ -93,9 +94,7 @@ export async function checkAtRest(cluster: Cluster): Promise<void> {
   const { world } = cluster;
   await checkReplicaCounts(cluster);
   await world.waitFor(CLEANUP_MS, () => leftovers(cluster));
-  for (const some of Map.groupBy(leftovers(cluster), (text) => text.includes("deleted")).values()) {
-    world.fail("leftover", ...some);
-  }
+  leftovers(cluster).forEach((text) => world.fail("leftover", text));
   const groups = await cluster.retry("cluster groups", async () => {
     const result = await cluster.dt("cluster groups -o json");
     if (result.stdout.includes("ENOSPC")) {
@@ -114,6 +113,28 @@ export async function checkAtRest(cluster: Cluster): Promise<void> {
     differences: object[];
   };
   world.fail("divergence", ...differences.map((each) => JSON.stringify(each)));
+}
+
+/** A command that has succeeded in a healthy cluster has moved its groups. Default: all groups. */
+export function checkMoved(
+  { machines, faults, world }: Cluster,
+  command: string,
+  ids?: readonly number[],
+): void {
+  const moving = groupsOn(machines).filter(
+    ({ groupId, entry, leader, voters }) =>
+      (ids?.includes(groupId) ?? true) &&
+      entry !== null &&
+      leader !== undefined &&
+      !entry.members.every((id) => voters.includes(id)),
+  );
+  // Nodes that were down get their replicas when they return.
+  if (!faults.had(null, world.nowMs - RETURN_MS)) {
+    world.fail(
+      "honesty",
+      ...moving.map((group) => `dt cluster ${command} succeeded, but ${nameOf(group)} still moves`),
+    );
+  }
 }
 
 /** Every group must get its replicas and its witness without an operator. */
@@ -158,7 +179,7 @@ function leftovers({ machines }: Cluster): string[] {
             ((record !== "" && !record.includes('"deleted"')) ||
               contents.some((each) => each.includes(MARK)));
       return hasData
-        ? `${name} keeps the files of ${group === undefined ? "deleted" : "moved"} group ${folder}`
+        ? `${name} keeps the files of ${group === undefined ? `deleted group ${folder}` : `moved ${nameOf(group)}`}`
         : [];
     }),
   );

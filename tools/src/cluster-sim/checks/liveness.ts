@@ -3,7 +3,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { CONFIG, groupsOn, hasQuorum, type Group } from "../cluster/groups.ts";
 import type { Machine } from "../cluster/machine.ts";
 import type { Application } from "../workloads/application.ts";
-import { brokersAt } from "../workloads/kafka.ts";
+import { brokersAt } from "../workloads/mq/kafka.ts";
 import { nameOf } from "./convergence.ts";
 
 /** An election, a request's timeout, and the expiry of a session or a lease fit into this several times. */
@@ -18,6 +18,7 @@ export function stalledActivities(
 ): Promise<string[]> {
   const { world } = app.cluster;
   const sinceMs = world.nowMs;
+  app.hurry();
   const due = app.activities.filter(({ needs }) => needs.every(isDue));
   return world.waitFor(SERVE_MS, () =>
     due.filter(({ servedMs }) => servedMs < sinceMs).map(({ name }) => name),
@@ -44,17 +45,7 @@ export async function checkDuringFault(
     groups.every((group) => group.subject !== subject || due.includes(group));
   await world.sleep(ONSET_MS);
   const problems = await Promise.all([
-    stalledActivities(app, isDue).then((names) => {
-      const cutOff = [
-        ...subjectsWithoutPermissions(cluster, victims),
-        ...subjectsOnVictims(cluster, victims),
-      ];
-      const isExcused = (name: string): boolean =>
-        app.activities.some(
-          (each) => each.name === name && each.needs.some((need) => cutOff.includes(need)),
-        );
-      return names.filter((name) => !isExcused(name));
-    }),
+    stalledActivities(app, isDue).then((names) => reportCauses(app, victims, names)),
     world.waitFor(SERVE_MS, () =>
       groupsOn(cluster.machines)
         .filter(
@@ -67,13 +58,46 @@ export async function checkDuringFault(
   if (problems.flat().length > 0) {
     world.fail(
       "liveness",
-      `unavailable during ${Array.from(cluster.faults, ({ name }) => name).join()}: ${problems.flat().join(", ")}`,
+      `unavailable during ${cluster.faults.names.join()}: ${problems.flat().join(", ")}`,
     );
   }
   await checkStatus(cluster, groups);
   if ("kafka" in cluster.layout.settings) {
     await checkBrokers(cluster, groups[0]);
   }
+}
+
+/** Reports the stalled activities that have a recognized cause, and returns the others. */
+function reportCauses(
+  { cluster, activities }: Application,
+  victims: readonly Machine[],
+  names: readonly string[],
+): string[] {
+  const causes = {
+    "a leader has outdated permissions": [
+      ...subjectsWithoutPermissions(cluster, victims),
+      ...subjectsOnVictims(cluster, victims),
+    ],
+    "one replica of a partition has a full disk": groupsOn(cluster.machines).flatMap(
+      ({ entry, subject, voters }) =>
+        entry?.kind === "partition" &&
+        victims.some(({ disk, nodeId }) => disk.isFull && voters.includes(nodeId))
+          ? subject
+          : [],
+    ),
+  };
+  return names.filter((name) => {
+    const needs = activities.find((each) => each.name === name)?.needs ?? [];
+    const [cause] =
+      Object.entries(causes).find(([, subjects]) =>
+        needs.some((need) => subjects.includes(need)),
+      ) ?? [];
+    cluster.world.fail(
+      "liveness",
+      ...(cause === undefined ? [] : [`a quorum does not serve, because ${cause}`]),
+    );
+    return cause === undefined;
+  });
 }
 
 /**

@@ -4,6 +4,7 @@ import { Host } from "../runtime/host.ts";
 import { SimProcess } from "../runtime/sim-process.ts";
 import { Violation, type World } from "../runtime/world.ts";
 import { reasonOf, runCommand, type CommandResult } from "./command.ts";
+import { FaultLog } from "./fault-log.ts";
 import type { Layout } from "./layout.ts";
 import { CONFIG_FILE, DATA_DIR, Machine, PORT } from "./machine.ts";
 
@@ -39,8 +40,7 @@ export class Cluster {
   /** `cluster.seed` of the configuration. Pods have the Service by default. */
   seed: Machine | undefined;
   maxLevel: number | undefined;
-  /** The faults in effect. */
-  readonly faults: Set<{ readonly name: string; readonly victims: readonly Machine[] }> = new Set();
+  readonly faults: FaultLog;
   /** Whether a replica has a file whose header is still damaged. Its next start then fails. */
   hasDamagedHeader: (machine: Machine, groupId: number) => boolean = () => false;
   /** Called for each message of a command and each log line of a server, so that faults can be aimed. */
@@ -53,6 +53,7 @@ export class Cluster {
   constructor(world: World, layout: Layout) {
     this.world = world;
     this.layout = layout;
+    this.faults = new FaultLog(world);
     this.terminal = new Host(world, "operator");
     world.network.balancers.set(SERVICE, () => this.machines);
     this.terminal.disk.install(PASSWORD_FILE, PASSWORD);
@@ -98,7 +99,6 @@ export class Cluster {
       },
       node: {
         ...(hasPods ? { id: "auto", rejoin: true } : { id: machine.nodeId }),
-        deleteMovedReplicas: true,
         ...settings["node"],
         zone: zones === 0 ? "" : this.zoneOf(machine),
       },
@@ -129,7 +129,17 @@ export class Cluster {
   /** Waits until no fault is in effect or about to start. */
   async untilHealed(): Promise<void> {
     await this.world.sleep(AIM_MS);
-    await this.world.waitFor(Infinity, () => Array.from(this.faults, ({ name }) => name));
+    await this.world.waitFor(Infinity, () => this.faults.names);
+  }
+
+  /** Whether all clients and nodes have run without a fault or a restart since `startMs`. */
+  isCalmSince(startMs: number): boolean {
+    return (
+      this.faults.calmSinceMs <= startMs &&
+      this.machines.every(
+        ({ isUp, process }) => isUp && (process?.startMs ?? 0) < this.faults.calmSinceMs,
+      )
+    );
   }
 
   /** Runs `work` as a process of its own, which ends with it. */
@@ -164,7 +174,7 @@ export class Cluster {
       if (result.code === 0 || (isRerun && isDone?.test(result.stderr) === true)) {
         return result;
       }
-      failures = this.faults.size > 0 ? 0 : failures + 1;
+      failures = this.faults.active.size > 0 ? 0 : failures + 1;
       if (failures > ATTEMPTS) {
         throw new Violation("command", `dt ${name} keeps failing: ${reasonOf(result)}`);
       }

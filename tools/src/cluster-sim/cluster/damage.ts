@@ -28,6 +28,9 @@ export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: bo
   );
   // A node that finds corruption in the config group exits, and repairs it at the next start.
   machine.mayExitUntilMs = isConfig ? Infinity : machine.mayExitUntilMs;
+  machine.disk.isDamaged = true;
+  cluster.faults.calmSinceMs = Infinity;
+  cluster.world.reach(isUnreadable ? "bad-sector" : "corruption");
   if (isUnreadable) {
     machine.disk.badSectors.set(file.number, position);
   } else {

@@ -43,6 +43,13 @@ export const FAULTS = {
     process?.pause();
     return all(permitExit(victim), () => process?.resume());
   }),
+  /** A suspended virtual machine. Its monotonic clock stops too. */
+  freeze: onEach((victim) => {
+    const { process, world } = victim;
+    const startMs = world.nowMs;
+    process?.pause();
+    return all(permitExit(victim), () => process?.resume(world.nowMs - startMs));
+  }),
   reset: onEach(resetConnections),
   clock: onEach((victim, random) =>
     change(victim, "clockErrorMs", random.pick([-1, 1]) * random.pick([3000, 30_000, 3_600_000])),
@@ -99,19 +106,11 @@ export type FaultName = keyof typeof FAULTS;
 export function inject(cluster: Cluster, name: FaultName, machines: readonly Machine[]): Heal {
   const { world, faults } = cluster;
   const victims = machines.filter(
-    (machine) => ![...faults].some((fault) => fault.victims.includes(machine)),
+    (machine) => ![...faults.active].some((fault) => fault.victims.includes(machine)),
   );
   if (victims.length === 0) {
     return () => {};
   }
-  const fault = { name, victims };
-  const text = `${name} of ${victims.map((victim) => victim.name).join()}`;
-  world.tell(`fault: ${text}`);
-  faults.add(fault);
-  const heal = FAULTS[name](victims, cluster, world.random(`fault ${world.nextId()}`));
-  return () => {
-    world.tell(`healed: ${text}`);
-    faults.delete(fault);
-    heal();
-  };
+  const end = faults.begin({ name, victims }, victims.map((victim) => victim.name).join());
+  return all(end, FAULTS[name](victims, cluster, world.random(`fault ${world.nextId()}`)));
 }

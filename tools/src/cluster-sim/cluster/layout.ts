@@ -23,10 +23,12 @@ export const PLAIN_LAYOUT: Layout = {
   settings: {},
 };
 
-/** The thresholds are small, so that logs roll and are compacted within a run. */
+/** Only sizes and intervals differ from the defaults. They are small, so that logs roll and are compacted within a run. */
 export function drawLayout(random: SimRandom): Layout {
-  const nodes = random.pick([1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7]);
+  const nodes = random.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 5, 6, 7]);
   const hasPods = random.chance(0.35);
+  // Only the larger entries permit joined puts.
+  const segmentBytes = random.pick([64 << 10, 256 << 10]);
   return {
     nodes,
     hasPods,
@@ -34,9 +36,9 @@ export function drawLayout(random: SimRandom): Layout {
     zones: random.pick([0, 0, 2, 3]),
     isSecured: random.chance(0.4),
     settings: {
-      raft: { tailBytes: random.pick([64 << 10, 1 << 20]), fastFailover: random.chance(0.8) },
-      storage: { segmentBytes: random.pick([64 << 10, 256 << 10]) },
-      limits: { maxEntryBytes: 32 << 10 },
+      raft: { tailBytes: random.pick([64 << 10, 1 << 20]) },
+      storage: { segmentBytes },
+      limits: { maxEntryBytes: segmentBytes / 2 },
       snapshot: {
         everyEntries: random.pick([30, 100, 1000]),
         tailEntries: random.pick([0, 10, 100]),

@@ -52,12 +52,7 @@ export class Nemesis {
     const { world, machines } = this.#cluster;
     const random = this.#random;
     for (let count = random.int(2, 6); count > 0; count--) {
-      const subject =
-        random.chance(0.5) &&
-        (await Promise.race([
-          new Promise((resolve) => (app.onServed = resolve)),
-          world.sleep(2000),
-        ]));
+      const subject = random.chance(0.5) && (await app.untilServed());
       await world.sleep(random.between(0, random.pick([1, 10])));
       const leaders = groupsOn(machines).flatMap(
         (group) => (group.subject === subject && group.leader?.machine) || [],
@@ -71,11 +66,9 @@ export class Nemesis {
   async outage(app: Application): Promise<void> {
     const cluster = this.#cluster;
     const random = this.#random;
-    // A partition rejects sends while any of its replicas has a full disk.
-    const names = this.#names.filter((each) => each !== "full-disk");
     const groups = groupsOn(cluster.machines);
     const victims = this.#victims(random.pick([1, 1, 1, 2]));
-    const name = names.length > 0 ? random.pick(names) : "kill";
+    const name = random.pick(this.#names);
     // A single node has no other clock to compare, so a retry stays due by its wrong one.
     const heal = inject(
       cluster,
@@ -103,7 +96,7 @@ export class Nemesis {
         name !== "clock" ||
         (victims.length === 1 &&
           this.#cluster.machines.length > 2 &&
-          this.#cluster.faults.size === 0);
+          this.#cluster.faults.active.size === 0);
       this.#cluster.world.after(
         this.#random.between(50, longestMs),
         inject(this.#cluster, isCovered ? name : "reset", victims),

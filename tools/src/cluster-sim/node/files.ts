@@ -73,7 +73,7 @@ function openSync(path: string, flags: string | number = "r"): number {
     disk().file(path).truncate(0);
   }
   const descriptor = STDOUT + current().world.nextId();
-  current().files.set(descriptor, { node, isDurable: has(/s/u, O_DSYNC) });
+  current().files.set(descriptor, { node, path, isDurable: has(/s/u, O_DSYNC) });
   return descriptor;
 }
 
@@ -92,7 +92,9 @@ function beginSync(node: DiskNode, start: number = 0, end: number = Infinity): (
 }
 
 async function sync(descriptor: number, start?: number, end?: number): Promise<void> {
-  await wait(true).then(beginSync(opened(descriptor).node, start, end));
+  const { node, path } = opened(descriptor);
+  await wait(true).then(beginSync(node, start, end));
+  disk().onChange?.("sync", path);
 }
 
 async function write(descriptor: number, bytes: Buffer, position: number): Promise<number> {

@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import real from "node:process";
 import { Duplex } from "node:stream";
+import { DefaultDeserializer, deserialize, serialize } from "node:v8";
 import zlib from "node:zlib";
 import { running } from "../runtime/context.ts";
 import { CRYPTO, onThreadPool } from "./crypto.ts";
@@ -45,7 +46,12 @@ const MODELS: Readonly<Record<string, object>> = {
   "timers/promises": TIMER_PROMISES,
   // The CLI tries TLS to explain a closed connection. No simulated port accepts it.
   tls: { connect: () => new Duplex().destroy() },
-  v8: { getHeapStatistics: () => ({ heap_size_limit: 2 ** 32 }) },
+  v8: {
+    serialize,
+    deserialize,
+    DefaultDeserializer,
+    getHeapStatistics: () => ({ heap_size_limit: 2 ** 32 }),
+  },
   worker_threads: { Worker },
   zlib: {
     crc32: zlib.crc32,

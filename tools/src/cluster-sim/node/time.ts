@@ -30,14 +30,26 @@ class Timer extends AsyncResource {
 
   refresh(): this {
     this.#cancel();
-    const event = this.#owner.after(this.#ms, () => {
+    this.#start(this.#ms);
+    return this;
+  }
+
+  #start(ms: number): void {
+    const { startMs } = this.#owner;
+    const dueMs = this.#owner.world.nowMs + ms;
+    const event = this.#owner.after(ms, () => {
       // The event may have left the queue during a pause, before it was canceled.
-      if (this.#event === event && this.#callback !== null) {
+      if (this.#event !== event || this.#callback === null) {
+        return;
+      }
+      const frozenMs = this.#owner.startMs - startMs;
+      if (frozenMs > 0) {
+        this.#start(Math.max(0, dueMs + frozenMs - this.#owner.world.nowMs));
+      } else {
         this.runInAsyncScope(this.#callback, this.#repeats ? this.refresh() : this, ...this.#args);
       }
     });
     this.#event = event;
-    return this;
   }
 
   close(): void {

@@ -1,7 +1,10 @@
 // The procedures of docs/operations/backup.md.
+import { CONFIG_GROUP_ID, type VerifiedBackup } from "@dt/cluster";
 import { settle } from "../checks/convergence.ts";
 import { CLUSTER_ID, type Cluster } from "../cluster/cluster.ts";
-import { DATA_DIR } from "../cluster/machine.ts";
+import { replicasOn, type Replica } from "../cluster/groups.ts";
+import { DATA_DIR, type Machine } from "../cluster/machine.ts";
+import { Invariants } from "../invariants/invariants.ts";
 import { Disk } from "../runtime/disk.ts";
 import { Violation } from "../runtime/world.ts";
 import { balance } from "./nodes.ts";
@@ -17,6 +20,7 @@ export async function saveBackup(cluster: Cluster, isOffline: boolean): Promise<
   const { world, terminal, machines } = cluster;
   const file = `/tmp/backup-${world.nextId()}`;
   const flags: string[] = [];
+  const committed = replicasOn(machines);
   if (isOffline) {
     await Promise.all(machines.map((machine) => machine.stop()));
     for (const { name, disk } of machines) {
@@ -33,9 +37,7 @@ export async function saveBackup(cluster: Cluster, isOffline: boolean): Promise<
     `backup save ${file} --messages all ${flags.join(" ")}`,
     /already exists/u,
   );
-  const { state, leftOut } = JSON.parse(
-    (await cluster.complete(`backup verify ${file} -o json`)).stdout,
-  ) as { state: string; leftOut: unknown };
+  const { state, leftOut } = await verify(cluster, file, committed);
   if (state !== "good") {
     throw new Violation(
       "honesty",
@@ -44,6 +46,38 @@ export async function saveBackup(cluster: Cluster, isOffline: boolean): Promise<
   }
   machines.forEach((machine) => machine.start());
   return { file, startMs };
+}
+
+/** Saves a backup through one node, once. If that succeeds, the file must be current. */
+export async function tryBackup(cluster: Cluster, { endpoint }: Machine): Promise<void> {
+  const [file, committed] = [`/tmp/backup-${cluster.world.nextId()}`, replicasOn(cluster.machines)];
+  if ((await cluster.dt(`backup save ${file} --messages all --endpoints ${endpoint}`)).code === 0) {
+    await verify(cluster, file, committed);
+  }
+}
+
+/** Checks that a backup has what these replicas had applied before it began. */
+async function verify(
+  cluster: Cluster,
+  file: string,
+  replicas: readonly Replica[],
+): Promise<VerifiedBackup> {
+  const found = JSON.parse(
+    (await cluster.complete(`backup verify ${file} -o json`)).stdout,
+  ) as VerifiedBackup;
+  for (const { groupId, index } of [
+    { groupId: CONFIG_GROUP_ID, index: found.index },
+    ...found.groups,
+  ]) {
+    const newer = replicas.find((each) => each.groupId === groupId && each.appliedIndex > index);
+    if (newer !== undefined) {
+      cluster.world.fail(
+        "honesty",
+        `the backup of group ${groupId} ends at entry ${index}, before the applied entry ${newer.appliedIndex}`,
+      );
+    }
+  }
+  return found;
 }
 
 /** Replaces all disks. The addresses stay, so that clients continue. */
@@ -57,6 +91,7 @@ export async function restoreBackup(
   await cluster.untilHealed();
   losses.permit(null, startMs);
   losses.end(world.nowMs);
+  Invariants.of(world)?.onRestore();
   if (cluster.layout.hasPods) {
     machines.forEach((machine, at) => (machine.nodeId = at + 1));
   }

@@ -1,7 +1,7 @@
 // The procedures for topics and other groups.
 import { connect } from "@dt/mq";
 import type { SimRandom } from "@dt/raft/testing";
-import { checkReplicaCounts, nameOf, settle } from "../checks/convergence.ts";
+import { checkMoved, checkReplicaCounts, nameOf, settle } from "../checks/convergence.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { groupsOn, type Group } from "../cluster/groups.ts";
 
@@ -20,10 +20,14 @@ export async function createTopic(
   topic: string,
   partitions: number,
   replicas: number,
+  settings: string = "",
 ): Promise<void> {
   // A small cluster reaches the default as it grows.
   const flag = replicas > cluster.machines.length ? "" : `--replicas ${replicas}`;
-  await cluster.complete(`mq topic create ${topic} --partitions ${partitions} ${flag}`, /exists/u);
+  await cluster.complete(
+    `mq topic create ${topic} --partitions ${partitions} ${flag} ${settings}`,
+    /exists/u,
+  );
 }
 
 /** Deletes a topic if it exists, and usually creates it again. It must then be empty and accept messages. */
@@ -94,6 +98,7 @@ export async function resize(
   await cluster.complete(
     `cluster set-replicas ${count} ${entry?.kind === "partition" ? `--topic ${subject}` : `--group ${ids.join()}`} --yes`,
   );
+  checkMoved(cluster, "set-replicas", ids);
   await settle(cluster);
   const wrong = groupsOf(cluster, subject).filter(
     (group) => group.entry?.replicas !== count || group.voters.length > count,

@@ -1,7 +1,7 @@
 // The procedures of docs/operations/cluster.md, deploy.md and upgrade.md. Each checks that a successful command has done its job.
 import type { SimRandom } from "@dt/raft/testing";
 import { KNOWN_FEATURE_LEVEL } from "@dt/raft";
-import { missingReplicas, nameOf, settle } from "../checks/convergence.ts";
+import { checkMoved, missingReplicas, nameOf, settle } from "../checks/convergence.ts";
 import { checkDrain, checkHeldBack } from "../checks/upgrade.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { groupsOn, replicasOn } from "../cluster/groups.ts";
@@ -80,6 +80,7 @@ async function decommission(cluster: Cluster, machine: Machine, nodeId: number):
 
 export async function balance(cluster: Cluster): Promise<void> {
   await cluster.complete("cluster balance");
+  checkMoved(cluster, "balance");
   await settle(cluster);
   cluster.world.fail(
     "honesty",

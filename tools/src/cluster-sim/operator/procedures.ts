@@ -1,7 +1,9 @@
 import type { SimRandom } from "@dt/raft/testing";
 import { settle } from "../checks/convergence.ts";
 import type { Cluster } from "../cluster/cluster.ts";
+import { inject } from "../cluster/faults.ts";
 import { groupsOn, type Group } from "../cluster/groups.ts";
+import type { Machine } from "../cluster/machine.ts";
 import { sample } from "../cluster/sample.ts";
 import { restoreBackup, saveBackup } from "./backup.ts";
 import { drawReplicas, recreateTopic, recreateTree, resize } from "./groups.ts";
@@ -55,7 +57,12 @@ export const PROCEDURES = {
     cluster.machines.length > 2 &&
     (() => replaceNode(cluster, random.pick(cluster.machines))),
   balance: (cluster) => () => balance(cluster),
-  drain: (cluster, random) => () => restartNode(cluster, random.pick(cluster.machines)),
+  drain: (cluster, random) => () => {
+    const [machine, ...others] = sample(random, cluster.machines, random.pick([1, 2]));
+    // The drain must wait while its groups need the node.
+    cluster.world.after(3000, inject(cluster, "kill", others));
+    return restartNode(cluster, machine as Machine);
+  },
   zones: (cluster, random) =>
     cluster.layout.zones > 0 &&
     (() =>
@@ -83,7 +90,10 @@ export const PROCEDURES = {
     // Neighbors often fail together.
     const count = random.int(1, machines.length - 1);
     const lost = random.chance(0.3) ? machines.slice(0, count) : sample(random, machines, count);
-    const disaster = await loseMachines(cluster, lost, random.pick([0, 1000, 5000]));
+    // The survivors should have different logs.
+    const survivors = machines.filter((each) => !lost.includes(each));
+    const lagging = sample(random, survivors, Number(survivors.length > 1 && random.chance(0.6)));
+    const disaster = await loseMachines(cluster, lost, random.pick([0, 1000, 5000]), lagging);
     return () => recover(cluster, disaster, random);
   },
 } satisfies Record<string, Procedure>;

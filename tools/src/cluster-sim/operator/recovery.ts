@@ -13,6 +13,8 @@ import { Violation } from "../runtime/world.ts";
 import { addNode, balance, replaceNode } from "./nodes.ts";
 
 const SAMPLE_MS = 200;
+/** Shorter than an election timeout. */
+const LAG_MS = 1000;
 const REFRESH_MS = 6000;
 
 /** With `early`, the lost machines return before the recovery has ended. */
@@ -25,15 +27,18 @@ export interface Disaster {
   readonly groups: readonly [Group, ...Group[]];
   /** Permits the loss of a group's entries after `index`. */
   accept(groupId: number, index: number): void;
+  /** The last entry of a group that a survivor has stored and knows to be committed. */
+  survivingIndex(groupId: number): number;
   /** Gives the lost machines their power back. */
   repower(machines?: readonly Machine[]): void;
 }
 
-/** Isolates machines for `isolatedMs`, so that only they have the last writes, and then cuts their power. */
+/** Isolates machines for `isolatedMs`, so that only they have the last writes, and then cuts their power. `lagging` survivors are cut off earlier. */
 export async function loseMachines(
   cluster: Cluster,
   lost: readonly Machine[],
   isolatedMs: number,
+  lagging: readonly Machine[] = [],
 ): Promise<Disaster> {
   const { world, machines } = cluster;
   const startMs = world.nowMs;
@@ -50,8 +55,13 @@ export async function loseMachines(
   const followers = pair?.replicas.flatMap(({ machine }) =>
     lost.includes(machine) || !pair.voters.includes(machine.nodeId) ? [] : machine,
   );
-  const heal = inject(cluster, "partition", followers ?? lost);
   const samples = [{ timeMs: world.nowMs, replicas: replicasOn(machines) }];
+  const healLagging = inject(cluster, "partition", followers === undefined ? lagging : []);
+  if (lagging.length > 0) {
+    await world.sleep(LAG_MS);
+    samples.push({ timeMs: world.nowMs, replicas: replicasOn(machines) });
+  }
+  const heal = inject(cluster, "partition", followers ?? lost);
   while (samples.length * SAMPLE_MS < isolatedMs) {
     await world.sleep(SAMPLE_MS);
     samples.push({ timeMs: world.nowMs, replicas: replicasOn(machines) });
@@ -60,6 +70,8 @@ export async function loseMachines(
   const returns = new Map(lost.map((machine) => [machine, machine.takeDown("power")]));
   cluster.retire(lost);
   heal();
+  healLagging();
+  const survivors = replicasOn(cluster.machines);
   return {
     lost,
     groups,
@@ -81,6 +93,13 @@ export async function loseMachines(
         index === 0 ? 0 : (kept?.timeMs ?? startMs),
       );
     },
+    survivingIndex: (groupId) =>
+      Math.max(
+        0,
+        ...survivors.flatMap((each) =>
+          each.groupId === groupId ? Math.min(each.commitIndex, each.durableIndex) : [],
+        ),
+      ),
     repower(some = lost) {
       for (const machine of some) {
         returns.get(machine)?.();
@@ -202,7 +221,15 @@ async function recoverOnline(cluster: Cluster, disaster: Disaster): Promise<void
     ) {
       return plan;
     }
-    rowsOf(plan.stderr).forEach(({ groupId, index }) => disaster.accept(groupId, index));
+    for (const { groupId, index } of rowsOf(plan.stderr)) {
+      disaster.accept(groupId, index);
+      if (index < disaster.survivingIndex(groupId)) {
+        cluster.world.fail(
+          "honesty",
+          `the plan ends group ${groupId} at entry ${index}, but a survivor has entry ${disaster.survivingIndex(groupId)}`,
+        );
+      }
+    }
     return cluster.dt(`cluster recover --confirm "${sentence}"`);
   };
   await cluster.retry("cluster recover", attempt, /a majority is reachable/u);

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from "node:path";
 import { DiskDirectory, DiskInode } from "@dt/raft-log-file/internal";
-import { randomCrash } from "@dt/raft-log-file/testing";
+import { randomCrash, type CrashChoices } from "@dt/raft-log-file/testing";
 import type { SimRandom } from "@dt/raft/testing";
 import { systemError } from "./system-error.ts";
 import type { World } from "./world.ts";
@@ -9,12 +9,18 @@ export type DiskNode = DiskInode | DiskDirectory;
 
 export interface OpenFile {
   readonly node: DiskNode;
+  /** The path at which it was opened. */
+  readonly path: string;
   readonly isDurable: boolean;
 }
 
 /** A file system with a page cache. Its calls take no time; `node/files.ts` adds that. */
 export class Disk {
   isFull = false;
+  /** A fault has destroyed durable data. */
+  isDamaged = false;
+  /** Called after each operation that changes what a power loss can leave. */
+  onChange: ((operation: "sync" | "rename" | "remove", path: string) => void) | null = null;
   /** Added to each sync. */
   stallMs = 0;
   /** By inode number, the position of a sector that fails reads until it is written. */
@@ -44,12 +50,28 @@ export class Disk {
     this.#root = this.#root.afterCrash(randomCrash(this.#random, this.#random.pick([0, 0.5, 1])));
   }
 
-  find(path: string): DiskNode | undefined {
+  /** Replaces the contents with what a power loss would now leave of another disk. */
+  copyAfterCrash(original: Disk, choices: CrashChoices): void {
+    this.#root = original.#root.afterCrash(choices);
+  }
+
+  find(path: string, view: "names" | "durableNames" = "names"): DiskNode | undefined {
     let node: DiskNode | undefined = this.#root;
-    for (const name of path.split("/").filter(Boolean)) {
-      node = node instanceof DiskDirectory ? node.names.get(name) : undefined;
+    for (const name of path.split("/")) {
+      if (name !== "") {
+        node = node instanceof DiskDirectory ? node[view].get(name) : undefined;
+      }
     }
     return node;
+  }
+
+  /** The synced bytes of each file in a directory whose synced path matches. */
+  durableFiles(path: string, pattern: RegExp): Buffer[] {
+    const directory = this.find(path, "durableNames");
+    return [...(directory instanceof DiskDirectory ? directory.durableNames : [])].flatMap(
+      ([name, node]) =>
+        node instanceof DiskInode && pattern.test(name) ? [node.durableContent()] : [],
+    );
   }
 
   get(path: string): DiskNode {
@@ -94,6 +116,7 @@ export class Disk {
   remove(path: string): void {
     requireEmpty(this.get(path), path);
     this.directory(dirname(path)).change((names) => names.delete(basename(path)));
+    this.onChange?.("remove", path);
   }
 
   rename(from: string, to: string): void {
@@ -112,6 +135,7 @@ export class Disk {
       source.sync();
       target.sync();
     }
+    this.onChange?.("rename", to);
   }
 
   read(file: DiskInode, into: Uint8Array, position: number): number {

@@ -14,7 +14,8 @@ export class SimProcess {
   readonly host: Host;
   readonly pid: number;
   readonly random: SimRandom;
-  readonly startMs: number;
+  /** When its monotonic clock was 0. */
+  startMs: number;
   /** The values of `modules`. */
   readonly variables: unknown[][] = [];
   readonly signals: EventEmitter = new EventEmitter();
@@ -22,6 +23,7 @@ export class SimProcess {
     readonly remotePort: number;
     release(): void;
     fail(code: string): void;
+    destroy(error: Error): void;
   }> = new Set();
   readonly files: Map<number, OpenFile> = new Map();
   /** The name lookups that run or wait for a thread. */
@@ -87,7 +89,9 @@ export class SimProcess {
     this.#backlog ??= [];
   }
 
-  resume(): void {
+  /** For `frozenMs` of the pause, the monotonic clock has stopped too, as in a suspended virtual machine. */
+  resume(frozenMs: number = 0): void {
+    this.startMs += frozenMs;
     this.#backlog?.forEach((action) => this.after(0, action));
     this.#backlog = null;
   }

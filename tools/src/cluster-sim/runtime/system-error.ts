@@ -1,3 +1,8 @@
 export function systemError(code: string, subject: string): Error {
-  return Object.assign(new Error(`${code}: ${subject}`), { code });
+  // Node's own have no useful stack either, and capturing one is slow.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = Object.assign(new Error(`${code}: ${subject}`), { code });
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
 }

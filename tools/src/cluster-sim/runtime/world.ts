@@ -31,16 +31,18 @@ export class World {
   readonly failures: Failure[] = [];
   /** The faults, commands and failures. With `isVerbose`, also the output of all processes. */
   readonly story: string[] = [];
+  /** How often the run has reached each path. See `search/paths.ts`. */
+  readonly reached: Record<string, number> = {};
   /** A checksum of all network traffic and its times. */
   digest = 0;
-  readonly #seed: number;
+  readonly seed: number;
   readonly #isVerbose: boolean;
   readonly #time = new Float64Array(1);
   #isOver = false;
   #lastId = 0;
 
   constructor(seed: number, isVerbose: boolean) {
-    this.#seed = seed;
+    this.seed = seed;
     this.#isVerbose = isVerbose;
     this.network = new Network(this.random("network"));
   }
@@ -51,7 +53,7 @@ export class World {
 
   /** Each purpose has its own sequence, so that a change to one does not shift the others. */
   random(purpose: string): SimRandom {
-    return new SimRandom(hash("sha256", `${this.#seed}/${purpose}`, "buffer").readUInt32LE());
+    return new SimRandom(hash("sha256", `${this.seed}/${purpose}`, "buffer").readUInt32LE());
   }
 
   nextId(): number {
@@ -80,6 +82,10 @@ export class World {
   record(bytes: Buffer): void {
     this.#time[0] = this.nowMs;
     this.digest = crc32(bytes, crc32(this.#time, this.digest));
+  }
+
+  reach(path: string): void {
+    this.reached[path] = (this.reached[path] ?? 0) + 1;
   }
 
   tell(text: string): void {

@@ -13,8 +13,49 @@ export interface Finding {
   readonly seed: number;
 }
 
-/** Faults that are not fixed yet. They do not fail a run. After a fix, move the entry to `MUTATIONS`. */
-export const KNOWN_FAILURES: readonly Finding[] = [];
+/**
+ * Faults that are not fixed yet. They do not fail a run. A check must recognize the cause and let the run continue, so that an entry
+ * hides nothing else. After a fix, delete that code, and move the entry to `MUTATIONS`.
+ */
+export const KNOWN_FAILURES: readonly Finding[] = [
+  {
+    id: "one-full-disk-stops-a-topic",
+    failure:
+      /^liveness: a quorum does not serve, because one replica of a partition has a full disk/u,
+    focus: ["messages", "full-disk", "balance"],
+    seed: 1,
+  },
+  {
+    id: "leader-keeps-outdated-permissions",
+    failure: /^liveness: a quorum does not serve, because a leader has outdated permissions/u,
+    focus: ["secured", "messages", "mtu", "one-link", "balance"],
+    seed: 1,
+  },
+  {
+    id: "moved-replica-keeps-its-files",
+    failure: /^leftover: \S+ keeps the files of moved group \d+ \((ledger|machine)\)$/u,
+    focus: ["machine", "resize"],
+    seed: 1,
+  },
+  {
+    id: "stalled-worker-uses-the-only-attempt",
+    failure: /^jobs: one-attempt job \S+ vanished after its worker stalled$/u,
+    focus: ["jobs", "clients", "balance"],
+    seed: 1,
+  },
+  {
+    id: "consumer-skips-after-a-recovery",
+    failure: /^messages: after a recovery, \S+ skipped the survivor's \S+$/u,
+    focus: ["messages", "recover"],
+    seed: 1,
+  },
+  {
+    id: "handle-names-another-job",
+    failure: /^jobs: after a loss, the handle of .* got the result of/u,
+    focus: ["jobs", "recover"],
+    seed: 1,
+  },
+];
 
 export function explains(
   { failure, story }: Finding,

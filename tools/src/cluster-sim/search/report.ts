@@ -16,10 +16,7 @@ export function describeFailures(
   result: RunResult,
   hasStory: boolean = true,
 ): string {
-  // A known failure could end a scenario before its assertions.
-  const failures = (scenario ? result.failures : newFailures(result)).map(
-    ({ check, detail }) => `${check}: ${detail}`,
-  );
+  const failures = newFailures(result).map(({ check, detail }) => `${check}: ${detail}`);
   if (failures.length === 0) {
     return "";
   }

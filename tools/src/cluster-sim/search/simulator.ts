@@ -15,6 +15,8 @@ export interface RunResult {
   readonly failures: readonly Failure[];
   readonly story: readonly string[];
   readonly digest: number;
+  /** See `World.reached`. */
+  readonly reached: Readonly<Record<string, number>>;
   readonly virtualMs: number;
   /** With `coverage`, by file, 1 for each line of code that the run has executed, and 0 for the others. */
   readonly lines?: Readonly<Record<string, number[]>> | undefined;
@@ -30,6 +32,13 @@ export interface SimulatorOptions {
 const HUNG_MS = 600_000;
 /** The process grows by a few megabytes with each run. */
 const RUNS_PER_PROCESS = 150;
+
+/** Without these, the buffers of the simulated disks cause several full garbage collections in each second. */
+const V8_FLAGS = [
+  "--max-semi-space-size=32",
+  "--initial-old-space-size=512",
+  "--external-memory-accounted-in-global-limit",
+];
 
 /** A child process that plays one run at a time. It keeps the optimized code, so its later runs are much faster. */
 export class Simulator implements AsyncDisposable {
@@ -49,7 +58,7 @@ export class Simulator implements AsyncDisposable {
       new URL("worker.js", import.meta.url),
       [JSON.stringify(this.#options)],
       {
-        execArgv: ["--max-semi-space-size=64"],
+        execArgv: V8_FLAGS,
       },
     ));
     return new Promise((resolve) => {
@@ -65,6 +74,7 @@ export class Simulator implements AsyncDisposable {
           failures: [{ check: "exception", detail: `the simulator ended with ${code ?? signal}` }],
           story: [],
           digest: 0,
+          reached: {},
           virtualMs: 0,
         });
       };

@@ -12,7 +12,9 @@ simulateNode(patches);
 const { World, Violation } = await import("../runtime/world.ts");
 const { randomRun } = await import("../random-run.ts");
 const { exposeServers } = await import("../cluster/machine.ts");
+const { observeReplicas } = await import("../invariants/observe.ts");
 exposeServers();
+observeReplicas();
 
 async function findScenario(url: string, title: string): Promise<Scenarios[string]> {
   const { SCENARIOS = {} } = (await import(url)) as { SCENARIOS?: Scenarios };
@@ -33,8 +35,8 @@ async function run({
   await world.play(() => script(world, focus));
   process.off("uncaughtException", abort);
   discardDatabases();
-  const { failures, story, digest, nowMs } = world;
-  return { failures, story, digest, virtualMs: nowMs, lines: await takeCoverage?.() };
+  const { failures, story, digest, reached, nowMs } = world;
+  return { failures, story, digest, reached, virtualMs: nowMs, lines: await takeCoverage?.() };
 }
 
 process.on(

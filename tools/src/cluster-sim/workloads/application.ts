@@ -4,12 +4,14 @@ import type { SimRandom } from "@dt/raft/testing";
 import type { Interval } from "../checks/losses.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { current } from "../runtime/context.ts";
-import { Host } from "../runtime/host.ts";
-import { SimProcess } from "../runtime/sim-process.ts";
+import type { SimProcess } from "../runtime/sim-process.ts";
 import { Violation } from "../runtime/world.ts";
+import { Client } from "./client.ts";
 
 /** Every value starts with this, so that a fault can find it on disk. */
 export const MARK = "value-";
+/** After a clock was wrong, the timestamps of a log take this long to return to the true time. */
+const CLOCK_RECOVERY_MS = 180_000;
 
 /** Something that an application does again and again. */
 export interface Activity {
@@ -33,10 +35,15 @@ export type Workload = (app: Application, random: SimRandom) => Promise<() => Pr
 export class Application {
   readonly cluster: Cluster;
   readonly activities: Activity[] = [];
+  readonly clients: Client[] = [];
+  /** Each makes a new client of one node, and records calls that only a leader may serve. */
+  readonly leaderReads: ((endpoint: string) => Promise<unknown>)[] = [];
+  isStopped = false;
+  readonly #loops = new Map<Promise<void>, SimProcess>();
+  /** By loop, what ends its pause. */
+  readonly #resumes = new Map<unknown, () => void>();
   /** Called with the subject of each successful call. */
-  onServed: (subject: string | undefined) => void = () => {};
-  readonly #loops = new Set<Promise<void>>();
-  #isStopped = false;
+  #onServed: (subject: string) => void = () => {};
 
   constructor(cluster: Cluster) {
     this.cluster = cluster;
@@ -46,9 +53,34 @@ export class Application {
     return this.cluster.world.nowMs;
   }
 
-  /** Starts a process on a host of its own. */
-  spawn(name: string): SimProcess {
-    return new SimProcess(new Host(this.cluster.world, name));
+  /** Starts a client program, and waits until `main` has set it up. `main` runs again after each crash. */
+  client(name: string, main: (client: Client) => Promise<void>): Promise<void> {
+    const client = new Client(this.cluster.world, name, main, this.onError);
+    this.clients.push(client);
+    return client.start();
+  }
+
+  /** Resolves right after a successful call, with its subject, or after two seconds. */
+  untilServed(subject?: string): Promise<string | void> {
+    const { world } = this.cluster;
+    this.hurry();
+    return Promise.race([
+      new Promise<string>((resolve) => {
+        this.#onServed = (served) =>
+          void (served === (subject ?? served) && world.after(0, () => resolve(served)));
+      }),
+      world.sleep(2000),
+    ]);
+  }
+
+  /** Whether a client may now meet the effects of a permitted loss. */
+  mayMeetLoss(subject: string): boolean {
+    return this.cluster.losses.affects(subject, { startMs: this.nowMs, endMs: this.nowMs });
+  }
+
+  /** Whether delays and ages by the log's timestamps have been exact since `startMs`. */
+  hasExactTime(startMs: number): boolean {
+    return !this.cluster.faults.had("clock", startMs - CLOCK_RECOVERY_MS);
   }
 
   /** The options of a client of the user `app`. */
@@ -74,38 +106,68 @@ export class Application {
 
   /** Repeats a step in the current process until `stop`. */
   repeat(meanPauseMs: number, step: () => Promise<unknown>): void {
+    const process = current();
     const run = async (): Promise<void> => {
-      while (!this.#isStopped) {
+      while (!this.isStopped) {
         await step();
-        await sleep(2 * Math.random() * meanPauseMs);
+        await new Promise<void>((resolve) => {
+          const timer = setTimeout(resolve, 2 * Math.random() * meanPauseMs);
+          this.#resumes.set(run, () =>
+            process.after(50 * process.random.fraction(), () => resolve(clearTimeout(timer))),
+          );
+        });
       }
     };
     const loop = run().then(() => void this.#loops.delete(loop));
-    this.#loops.add(loop);
+    this.#loops.set(loop, process);
   }
 
-  /** Makes a call, and records its times and its outcome. */
-  async call<T>(activity: Activity | null, work: () => Promise<T>): Promise<Call<T>> {
-    const startMs = this.nowMs;
-    try {
-      const result = await work();
-      if (activity !== null) {
-        activity.servedMs = Math.max(activity.servedMs, startMs);
-        this.onServed(activity.needs[0]);
+  /** Ends the pauses of all loops. Calls then gather around the faults, and the time between them stays short. */
+  hurry(): void {
+    this.#resumes.forEach((resume) => resume());
+    this.#resumes.clear();
+  }
+
+  /** Starts several calls without waiting, in one turn or a moment apart. */
+  async burst<T>(random: SimRandom, start: () => Promise<T>): Promise<T[]> {
+    const calls = [start()];
+    for (let count = random.pick([0, 0, 1, 2, 4, 7]); count > 0; count--) {
+      if (random.chance(0.3)) {
+        await sleep(random.int(1, 4));
       }
-      return { startMs, endMs: this.nowMs, outcome: "ok", result };
+      calls.push(start());
+    }
+    return Promise.all(calls);
+  }
+
+  /** Makes a call, and records its times and its outcome. `onStart` gets that record early, so that a crash leaves it as unknown. */
+  async call<T>(
+    activity: Activity | null,
+    work: () => Promise<T>,
+    onStart: (call: Call<T>) => void = () => {},
+  ): Promise<Call<T>> {
+    const call: Call<T> = { startMs: this.nowMs, endMs: Infinity, outcome: "unknown" };
+    onStart(call);
+    try {
+      Object.assign(call, { result: await work(), outcome: "ok" });
+      if (activity !== null) {
+        activity.servedMs = Math.max(activity.servedMs, call.startMs);
+        this.#onServed(activity.needs[0] ?? "");
+      }
     } catch (error) {
       this.onError(error);
-      const outcome =
-        (error as { mayHaveExecuted?: boolean }).mayHaveExecuted === false ? "failed" : "unknown";
-      return { startMs, endMs: this.nowMs, outcome };
+      if ((error as { mayHaveExecuted?: boolean }).mayHaveExecuted === false) {
+        Object.assign(call, { outcome: "failed" });
+      }
     }
+    return Object.assign(call, { endMs: this.nowMs });
   }
 
   /** Calls may fail during faults, but only with one of dt's codes. */
   readonly onError = (error: unknown): void => {
     current().onOutput(messageOf(error));
-    if (!errorCodeOf(error).startsWith("DT_")) {
+    // A signal aborts with a DOMException.
+    if (!errorCodeOf(error).startsWith("DT_") && !(error instanceof DOMException)) {
       this.cluster.world.fail(
         "uncoded",
         error instanceof Error ? (error.stack ?? "") : String(error),
@@ -118,7 +180,7 @@ export class Application {
     try {
       await loop();
     } catch (error) {
-      if (errorCodeOf(error) === lossCode && this.cluster.losses.covers(subject)) {
+      if (errorCodeOf(error) === lossCode && this.mayMeetLoss(subject)) {
         await sleep(100);
         return this.follow(subject, lossCode, loop);
       }
@@ -130,12 +192,15 @@ export class Application {
 
   /** Ends the loops. Readers continue. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
+    this.isStopped = true;
+    this.hurry();
     const { world } = this.cluster;
     world.fail(
       "liveness",
       ...(await world.waitFor(120_000, () =>
-        this.#loops.size > 0 ? ["a call never returned"] : [],
+        [...this.#loops.values()].flatMap(({ isAlive, host }) =>
+          isAlive ? `a call of ${host.name} never returned` : [],
+        ),
       )),
     );
   }

@@ -10,7 +10,7 @@ import { restoreBackup, saveBackup } from "../../../src/cluster-sim/operator/bac
 import { addNode, balance } from "../../../src/cluster-sim/operator/nodes.ts";
 import type { World } from "../../../src/cluster-sim/runtime/world.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
+import { KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/mq/kafka.ts";
 import { underLoad } from "../../../src/cluster-sim/workloads/workloads.ts";
 
 const settings = { ...KAFKA_SETTINGS, snapshot: { everyEntries: 10, tailEntries: 0 } };

@@ -11,7 +11,7 @@ import type { Machine } from "../../../src/cluster-sim/cluster/machine.ts";
 import { restoreBackup, saveBackup } from "../../../src/cluster-sim/operator/backup.ts";
 import { loseMachines, recover } from "../../../src/cluster-sim/operator/recovery.ts";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
+import { clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/mq/kafka.ts";
 import { inProcess, scripted, untilEqual, type ScriptedCluster } from "../scripted-cluster.ts";
 
 const topic = "orders";

@@ -4,7 +4,11 @@ import { connect } from "@dt/mq";
 import { groupsOn, replicasOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { brokersAt, clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
+import {
+  brokersAt,
+  clientOf,
+  KAFKA_SETTINGS,
+} from "../../../src/cluster-sim/workloads/mq/kafka.ts";
 import {
   scripted,
   ScriptedCluster,

@@ -14,7 +14,7 @@ import { loseMachines, recover } from "../../../src/cluster-sim/operator/recover
 import { CUT } from "../../../src/cluster-sim/runtime/network.ts";
 import type { World } from "../../../src/cluster-sim/runtime/world.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { hostService } from "../../../src/cluster-sim/workloads/service.ts";
+import { hostLedgers } from "../../../src/cluster-sim/workloads/ledgers.ts";
 import { underLoad } from "../../../src/cluster-sim/workloads/workloads.ts";
 
 const [MINORITY, MAJORITY, PAIR, LOST] = [7, 8, 9, 10];
@@ -96,7 +96,7 @@ async function drill(
     settings: SOON_COMPACTED,
     ...layout,
   });
-  hostService(cluster);
+  hostLedgers(cluster);
   await install(cluster, world.random("install"));
   await settle(cluster);
   await underLoad(cluster, ["keys", "messages", "service"], async () => {

@@ -11,7 +11,7 @@ import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
 import { KILLED } from "../../../src/cluster-sim/runtime/sim-process.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
-import { clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/kafka.ts";
+import { clientOf, KAFKA_SETTINGS } from "../../../src/cluster-sim/workloads/mq/kafka.ts";
 
 /** The first topic's entry precedes the coordinators, and its partitions follow them. */
 async function untilCreating({ machines, world }: Cluster) {

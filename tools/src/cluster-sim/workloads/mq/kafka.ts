@@ -1,21 +1,24 @@
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "@dt/codec/internal";
+import type { Delivery } from "@dt/mq";
+import type { SimRandom } from "@dt/raft/testing";
 import type * as KafkaJs from "kafkajs";
-import type { Cluster } from "../cluster/cluster.ts";
-import { CONFIG, COORDINATOR } from "../cluster/groups.ts";
-import type { Machine } from "../cluster/machine.ts";
-import { sample } from "../cluster/sample.ts";
-import { createTopic, drawReplicas } from "../operator/groups.ts";
-import { current } from "../runtime/context.ts";
-import type { Activity, Application, Workload } from "./application.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { CONFIG, COORDINATOR } from "../../cluster/groups.ts";
+import type { Machine } from "../../cluster/machine.ts";
+import { sample } from "../../cluster/sample.ts";
+import { createTopic, drawReplicas } from "../../operator/groups.ts";
+import { current } from "../../runtime/context.ts";
+import type { Activity, Application, Call, Workload } from "../application.ts";
 import { TopicHistory } from "./topic-history.ts";
 
 const TOPIC = "orders";
 /** A new idempotent producer of kafkajs asks for all topics, and fails if any partition has no leader. */
-const NEEDS = [TOPIC, CONFIG, "events", "jobs", "scratch"];
+const NEEDS = [TOPIC, CONFIG, "events", "jobs", "scratch", "users", "expiring", "ticks", "guarded"];
 const GROUP = "kafka-group";
 const PORT = 9092;
+const GZIP = 1;
 /** The servers need these in `Layout.settings`. */
 export const KAFKA_SETTINGS = { kafka: { listen: { host: "0.0.0.0", port: PORT } } };
 
@@ -25,20 +28,21 @@ const log = (error: unknown): void => current().onOutput(messageOf(error));
 /** Idempotent producers and a consumer group of kafkajs. Each is replaced only when it gives up. */
 export const kafka: Workload = async (app, random) => {
   const { cluster } = app;
-  const history = new TopicHistory(app, TOPIC, true);
+  const history = new TopicHistory(app, TOPIC, { isKafka: true });
   const partitions = random.int(1, 2);
   await createTopic(cluster, TOPIC, partitions, drawReplicas(cluster, random));
   for (let partition = 0; partition < partitions; partition++) {
-    await app
-      .spawn(`kafka-producer-${partition}`)
-      .run(() => produce(app, history, partition, () => app.newValue(random)));
+    const activity = app.activity(`Kafka sends to partition ${partition}`, ...NEEDS);
+    await app.client(`kafka-producer-${partition}`, async () =>
+      produce(app, history, activity, partition, random),
+    );
   }
   // Faults begin when the group has read each partition. With committed offsets, it needs no restart after a restore or a recovery.
   const reads = Array.from({ length: partitions }, (_, partition) =>
     app.activity(`Kafka reads of partition ${partition}`, COORDINATOR, ...NEEDS),
   );
   for (const name of ["kafka-member-1", "kafka-member-2"].slice(random.int(0, 1))) {
-    void app.spawn(name).run(async () => {
+    void app.client(name, async () => {
       for (;;) {
         const consumer = clientOf(cluster).consumer({
           groupId: GROUP,
@@ -72,28 +76,40 @@ export const kafka: Workload = async (app, random) => {
 function produce(
   app: Application,
   history: TopicHistory,
+  activity: Activity,
   partition: number,
-  newValue: () => string,
+  random: SimRandom,
 ): void {
-  const activity = app.activity(`Kafka sends to partition ${partition}`, ...NEEDS);
+  const name = `producer/${current().pid}`;
   const open = (): KafkaJs.Producer =>
     clientOf(app.cluster).producer({ idempotent: true, retry: { retries: 3 } });
   let producer = open();
-  app.repeat(500, async () => {
-    const [value, startMs] = [newValue(), app.nowMs];
+  app.repeat(700, async () => {
+    const values = Array.from({ length: random.int(1, 3) }, () => app.newValue(random));
+    const calls = values.map((value) => {
+      const call: Call<Delivery> = { startMs: app.nowMs, endMs: Infinity, outcome: "unknown" };
+      history.onSent(name, value, call);
+      return call;
+    });
     try {
       await producer.connect();
       const [sent] = await producer.send({
         topic: TOPIC,
         timeout: 3000,
-        messages: [{ partition, value }],
+        compression: random.pick([0, GZIP]),
+        messages: values.map((value) => ({ partition, value })),
       });
-      const result = { partition, offset: Number(sent?.baseOffset) };
-      history.onSent("producer", value, { startMs, endMs: app.nowMs, outcome: "ok", result });
-      activity.servedMs = startMs;
+      calls.forEach((call, at) =>
+        Object.assign(call, {
+          endMs: app.nowMs,
+          outcome: "ok",
+          result: { partition, offset: Number(sent?.baseOffset) + at },
+        }),
+      );
+      activity.servedMs = calls[0]?.startMs ?? 0;
     } catch (error) {
       log(error);
-      history.onSent("producer", value, { startMs, endMs: app.nowMs, outcome: "unknown" });
+      calls.forEach((call) => Object.assign(call, { endMs: app.nowMs }));
       // kafkajs would give the next message the same sequence number.
       producer.disconnect().catch(log);
       producer = open();

@@ -1,0 +1,31 @@
+// A workload that never reaches its subject checks nothing. `World.reach` counts what a run has exercised.
+
+/** The paths beside the names of workloads, faults and procedures. */
+export const PATHS: readonly string[] = [
+  "call after a revocation",
+  "client-crash",
+  "client-pause",
+  "compacted topic",
+  "comparison after a restart from a snapshot",
+  "compressed batch",
+  "confirmed commit",
+  "confirmed end of a job",
+  "expired lease",
+  "expired message",
+  "failed comparison",
+  "joined puts",
+  "lock held beyond its first lease",
+  "occurrence of a schedule",
+  "producer batch of several messages",
+  "read on a deposed leader",
+  "recovery of a disk's copy",
+  "result of a job",
+  "retry of an applied session call",
+  "revoked lease",
+  "rollout done",
+  "rollout failed",
+  "snapshot from the leader",
+  "successful transaction",
+  "truncated log",
+  "write in the journal",
+];
