@@ -73,30 +73,28 @@ function reportCauses(
   victims: readonly Machine[],
   names: readonly string[],
 ): string[] {
-  const causes = {
-    "a leader has outdated permissions": [
-      ...subjectsWithoutPermissions(cluster, victims),
-      ...subjectsOnVictims(cluster, victims),
-    ],
-    "one replica of a partition has a full disk": groupsOn(cluster.machines).flatMap(
-      ({ entry, subject, voters }) =>
-        entry?.kind === "partition" &&
-        victims.some(({ disk, nodeId }) => disk.isFull && voters.includes(nodeId))
-          ? subject
-          : [],
-    ),
-  };
+  const outdated = [
+    ...subjectsWithoutPermissions(cluster, victims),
+    ...subjectsOnVictims(cluster, victims),
+  ];
+  const full = groupsOn(cluster.machines).flatMap(({ entry, subject, voters }) =>
+    entry?.kind === "partition" &&
+    victims.some(({ disk, nodeId }) => disk.isFull && voters.includes(nodeId))
+      ? subject
+      : [],
+  );
   return names.filter((name) => {
     const needs = activities.find((each) => each.name === name)?.needs ?? [];
-    const [cause] =
-      Object.entries(causes).find(([, subjects]) =>
-        needs.some((need) => subjects.includes(need)),
-      ) ?? [];
-    cluster.world.fail(
-      "liveness",
-      ...(cause === undefined ? [] : [`a quorum does not serve, because ${cause}`]),
+    const causes = [
+      ...(needs.some((need) => outdated.includes(need))
+        ? ["a leader has outdated permissions"]
+        : []),
+      ...(full.includes(needs[0] ?? "") ? ["one replica of a partition has a full disk"] : []),
+    ];
+    causes.forEach((cause) =>
+      cluster.world.fail("liveness", `a quorum does not serve, because ${cause}`),
     );
-    return cause === undefined;
+    return causes.length === 0;
   });
 }
 

@@ -92,7 +92,11 @@ export const AIMED_FAULTS = {
     await world.sleep(100);
     heals.push(world.network.impair(crosses, CUT));
     const resume = inject(cluster, "freeze", [machine]);
-    await world.waitFor(10_000, () =>
+    if (random.chance(0.35)) {
+      // It then gets its successor's entries in the moment in which it continues.
+      heals.forEach((heal) => heal());
+    }
+    const leaderless = await world.waitFor(10_000, () =>
       groupsOn(others).flatMap(({ groupId, leader }) =>
         groupId === group.groupId && (leader?.term ?? 0) <= term ? "no successor" : [],
       ),
@@ -110,7 +114,7 @@ export const AIMED_FAULTS = {
     // Reads of every other group meet the check inside the server.
     machine.process?.after(0, () =>
       machine.raft?.groups().forEach((each) => {
-        if (each.groupId === group.groupId && each.isLeader) {
+        if (each.groupId === group.groupId && each.isLeader && leaderless.length === 0) {
           world.reach("read on a deposed leader");
         }
         each.read({ ready() {}, fail() {} });
@@ -129,7 +133,7 @@ export const AIMED_FAULTS = {
     const { world, machines, faults } = app.cluster;
     const end = faults.begin({ name: "transfers", victims: [] }, "all leaders");
     const first = groupsOn(machines);
-    for (const pauseMs of [200, random.pick([1000, 6000]), 200, 200]) {
+    for (const pauseMs of [200, random.pick([1000, 6000]), 200, 200, 200, 200]) {
       app.hurry();
       await world.sleep(random.between(0, 50));
       for (const { groupId, leader, voters } of groupsOn(machines)) {

@@ -28,7 +28,7 @@ export function damageDisk(cluster: Cluster, random: SimRandom, isUnreadable: bo
   );
   // A node that finds corruption in the config group exits, and repairs it at the next start.
   machine.mayExitUntilMs = isConfig ? Infinity : machine.mayExitUntilMs;
-  machine.disk.isDamaged = true;
+  machine.disk.damagedGroups.add(groupId);
   cluster.faults.calmSinceMs = Infinity;
   cluster.world.reach(isUnreadable ? "bad-sector" : "corruption");
   if (isUnreadable) {

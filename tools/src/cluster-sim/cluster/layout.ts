@@ -27,7 +27,7 @@ export const PLAIN_LAYOUT: Layout = {
 export function drawLayout(random: SimRandom): Layout {
   const nodes = random.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 5, 6, 7]);
   const hasPods = random.chance(0.35);
-  // Only the larger entries permit joined puts.
+  // Only the larger entries permit batched puts.
   const segmentBytes = random.pick([64 << 10, 256 << 10]);
   return {
     nodes,

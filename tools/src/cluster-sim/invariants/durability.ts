@@ -70,7 +70,7 @@ export class Durability {
     ];
     log.open = async () => {
       const state = await open();
-      const before = disk.isDamaged ? undefined : logs.get(groupId);
+      const before = disk.damagedGroups.has(groupId) ? undefined : logs.get(groupId);
       fail(
         before
           ?.expectation()(state, -1)
@@ -108,12 +108,15 @@ export class Durability {
     if (kind === `sync ${DATA_DIR}/journal-`) {
       this.#world.reach("write in the journal");
     }
-    if (this.#isRecovering || disk.isDamaged || nowMs < (this.#nextRecoveryMs.get(kind) ?? 0)) {
+    if (this.#isRecovering || nowMs < (this.#nextRecoveryMs.get(kind) ?? 0)) {
       return;
     }
     const groupId = Number.parseInt(path.slice(`${DATA_DIR}/`.length));
     const logs = [...(this.#logs.get(disk)?.values() ?? [])].filter(
-      (log) => log.entries.lastIndex > 0 && (Number.isNaN(groupId) || log.groupId === groupId),
+      (log) =>
+        log.entries.lastIndex > 0 &&
+        !disk.damagedGroups.has(log.groupId) &&
+        (Number.isNaN(groupId) || log.groupId === groupId),
     );
     if (logs.length === 0) {
       return;

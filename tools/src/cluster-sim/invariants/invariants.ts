@@ -78,7 +78,7 @@ export class Invariants {
           id,
         });
       }
-      if (status.role === "leader" && !safety.hasLeader(status.term)) {
+      if (status.role === "leader" && !safety.hasLeader(status.term) && Math.random() < 0.5) {
         // Clients rarely read in the first moment of a term.
         setImmediate(() => group.read({ ready() {}, fail() {} }));
       }

@@ -136,7 +136,7 @@ function countBatches(): void {
     "call",
     (_, _client, original, command, groupId, encode, request, ...rest) => {
       if (command === KvCommand.joinedPuts && (request as { keys: string[] }).keys.length > 1) {
-        current().world.reach("joined puts");
+        current().world.reach("batched puts");
       }
       return original(command, groupId, encode, request, ...rest);
     },

@@ -16,8 +16,6 @@ interface History {
 interface Member {
   readonly stored: StoredLog;
   status: GroupStatus | null;
-  /** The term of its last message, and that message's position among all messages of the group. */
-  sent: { readonly term: number; readonly number: number };
 }
 
 function isSameHistory(a: number, b: number): boolean {
@@ -45,6 +43,8 @@ export class RaftSafety {
   readonly #votes = new Map<string, number>();
   /** By `term/candidate`. */
   readonly #requests = new Map<string, { lastIndex: number; lastTerm: number }>();
+  /** By `term/sender/receiver`, the number of the last message. */
+  readonly #lastMessages = new Map<string, number>();
   #messages = 0;
 
   constructor(world: World, groupId: number) {
@@ -53,7 +53,7 @@ export class RaftSafety {
   }
 
   onOpened(nodeId: number, stored: StoredLog): void {
-    this.#members.set(nodeId, { stored, status: null, sent: { term: 0, number: 0 } });
+    this.#members.set(nodeId, { stored, status: null });
   }
 
   hasLeader(term: number): boolean {
@@ -69,7 +69,7 @@ export class RaftSafety {
     }
     const { stored } = member;
     const { entries } = stored;
-    member.sent = { term, number: ++this.#messages };
+    this.#lastMessages.set(`${term}/${from}/${to}`, ++this.#messages);
     if (message.kind === MessageKind.appendReply && message.accepted) {
       this.#require(
         message.index <= entries.lastIndex && term <= stored.term,
@@ -139,11 +139,12 @@ export class RaftSafety {
           `node ${nodeId} serves a read at entry ${seen}, but entry ${appliedIndex} was applied before it began`,
       );
       const hasConfirmed = (id: number): boolean => {
-        const { number = 0 } = this.#members.get(id)?.sent ?? {};
+        const number = this.#lastMessages.get(`${term}/${id}/${nodeId}`) ?? 0;
         return id === nodeId || number > messages || configuration.witnesses?.includes(id) === true;
       };
       this.#require(
         role !== "leader" ||
+          term !== start.term ||
           [start.configuration, configuration].some((each) => isQuorum(each, hasConfirmed)),
         () => `node ${nodeId} serves a read before a quorum has confirmed that it leads`,
       );

@@ -60,8 +60,14 @@ function fieldsOf(object: object): [string, unknown][] {
   const getters = Object.entries(Object.getOwnPropertyDescriptors(Object.getPrototypeOf(object)))
     .filter(([name, descriptor]) => "get" in descriptor && name !== "__proto__")
     .map(([name]) => name);
+  // A consumer group shows its assignment only in its stored form.
+  const { target = [], owners = [] } =
+    "toStored" in object ? (object.toStored as () => Record<string, [string, string][]>)() : {};
   return [...Object.keys(object), ...getters]
     .filter((name) => !LOCAL.has(name))
     .map((name): [string, unknown] => [name, Reflect.get(object, name)])
+    .concat(
+      target.length + owners.length > 0 ? [["assignment", [new Map(target), new Map(owners)]]] : [],
+    )
     .filter(([, value]) => value !== undefined && value !== null && typeof value !== "function");
 }

@@ -8,12 +8,18 @@ const STATUS = { slotBytes: 4096, term: 40, vote: 48 };
 /** A record's length starts with zeros, which a search would find in all unused space. */
 const LENGTH_BYTES = 4;
 
+function lastKeptBy({ reset, truncateFrom }: Write): number {
+  return reset?.index ?? (truncateFrom > 0 ? truncateFrom - 1 : Infinity);
+}
+
 /** What a replica's log has reported as durable. No power loss may take it away. */
 export class StoredLog {
   readonly groupId: number;
   term: number;
   vote: number;
   entries: LogTerms;
+  /** The entries that a write replaces can be gone before it completes. */
+  readonly #pending = new Set<Write>();
 
   constructor(groupId: number, state: LogState) {
     this.groupId = groupId;
@@ -21,11 +27,8 @@ export class StoredLog {
     this.entries = LogTerms.of(state);
   }
 
-  /** The entries that a write replaces can be gone before it completes. */
-  onSubmitted({ reset, truncateFrom }: Write): void {
-    if (reset !== null || truncateFrom > 0) {
-      this.entries = this.entries.upTo(reset?.index ?? truncateFrom - 1);
-    }
+  onSubmitted(write: Write): void {
+    this.#pending.add(write);
   }
 
   /** Returns the parts of a completed write that are not among the synced bytes of the disk. */
@@ -33,7 +36,8 @@ export class StoredLog {
     const { hardState, reset, batches } = write;
     const directory = `${DATA_DIR}/${this.groupId}`;
     const missing: string[] = [];
-    this.onSubmitted(write);
+    this.#pending.delete(write);
+    this.entries = this.entries.upTo(lastKeptBy(write));
     if (hardState !== null) {
       ({ term: this.term, vote: this.vote } = hardState);
       if (!disk.durableFiles(directory, /^status$/u).some((file) => this.#isIn(file))) {
@@ -62,7 +66,7 @@ export class StoredLog {
   /** Returns a function that names what a recovered log lacks of this moment's state. */
   expectation(): (recovered: LogState, snapshotIndex: number) => string[] {
     const { term, vote } = this;
-    const entries = this.entries.upTo(Infinity);
+    const entries = this.entries.upTo(Math.min(...Array.from(this.#pending, lastKeptBy)));
     return (recovered, snapshotIndex) => {
       const { hardState, damaged = [] } = recovered;
       const hasVote =

@@ -89,11 +89,18 @@ export const PROCEDURES = {
     await raiseLevel(cluster);
     // Neighbors often fail together.
     const count = random.int(1, machines.length - 1);
-    const lost = random.chance(0.3) ? machines.slice(0, count) : sample(random, machines, count);
+    const neighbors = random.chance(0.3)
+      ? machines.slice(0, count)
+      : sample(random, machines, count);
+    // The leader of two replicas can have the only copy of its last entries.
+    const { leader } =
+      groupsOn(machines).find(({ hasWitness }) => hasWitness && random.chance(0.5)) ?? {};
+    const lost = leader === undefined ? neighbors : [leader.machine];
     // The survivors should have different logs.
     const survivors = machines.filter((each) => !lost.includes(each));
     const lagging = sample(random, survivors, Number(survivors.length > 1 && random.chance(0.6)));
-    const disaster = await loseMachines(cluster, lost, random.pick([0, 1000, 5000]), lagging);
+    const isolatedMs = leader === undefined ? random.pick([0, 1000, 5000]) : 5000;
+    const disaster = await loseMachines(cluster, lost, isolatedMs, lagging);
     return () => recover(cluster, disaster, random);
   },
 } satisfies Record<string, Procedure>;

@@ -17,8 +17,8 @@ export interface OpenFile {
 /** A file system with a page cache. Its calls take no time; `node/files.ts` adds that. */
 export class Disk {
   isFull = false;
-  /** A fault has destroyed durable data. */
-  isDamaged = false;
+  /** The groups of which a fault has destroyed durable data. */
+  readonly damagedGroups: Set<number> = new Set();
   /** Called after each operation that changes what a power loss can leave. */
   onChange: ((operation: "sync" | "rename" | "remove", path: string) => void) | null = null;
   /** Added to each sync. */

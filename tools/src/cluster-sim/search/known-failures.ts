@@ -15,7 +15,7 @@ export interface Finding {
 
 /**
  * Faults that are not fixed yet. They do not fail a run. A check must recognize the cause and let the run continue, so that an entry
- * hides nothing else. After a fix, delete that code, and move the entry to `MUTATIONS`.
+ * hides as little as possible. After a fix, delete that code, and move the entry to `MUTATIONS`.
  */
 export const KNOWN_FAILURES: readonly Finding[] = [
   {

@@ -2,6 +2,7 @@
 
 /** The paths beside the names of workloads, faults and procedures. */
 export const PATHS: readonly string[] = [
+  "batched puts",
   "call after a revocation",
   "client-crash",
   "client-pause",
@@ -13,7 +14,6 @@ export const PATHS: readonly string[] = [
   "expired lease",
   "expired message",
   "failed comparison",
-  "joined puts",
   "lock held beyond its first lease",
   "occurrence of a schedule",
   "producer batch of several messages",

@@ -16,7 +16,7 @@ const CLOCK_RECOVERY_MS = 180_000;
 /** Something that an application does again and again. */
 export interface Activity {
   readonly name: string;
-  /** The subjects whose groups must be available for it. */
+  /** The subjects whose groups must be available for it. The first has its data. */
   readonly needs: readonly string[];
   /** When its latest successful call started. */
   servedMs: number;

@@ -1,3 +1,4 @@
+import type { Interval } from "../checks/losses.ts";
 import { Host } from "../runtime/host.ts";
 import { SimProcess } from "../runtime/sim-process.ts";
 import { systemError } from "../runtime/system-error.ts";
@@ -9,8 +10,8 @@ const RESTART_MS = 1000;
 export class Client {
   readonly host: Host;
   process: SimProcess;
-  /** When its last pause or crash ended. */
-  stalledUntilMs = -1;
+  /** Its pauses and crashes. */
+  readonly stalls: Interval[] = [];
   readonly #main: (client: Client) => Promise<void>;
   readonly #onError: (error: unknown) => void;
 
@@ -43,24 +44,24 @@ export class Client {
 
   /** The process stays down until the result is called. Without power, its connections end in silence. */
   crash(losesPower: boolean): () => void {
-    this.stalledUntilMs = Infinity;
+    const end = this.#stall();
     this.process.kill();
     if (losesPower) {
       this.host.cutPower();
     }
     return () => {
       this.host.hasPower = true;
-      this.stalledUntilMs = this.host.world.nowMs;
+      end();
       void (this.process.isAlive ? null : this.#restart());
     };
   }
 
   pause(): () => void {
     const { process } = this;
-    this.stalledUntilMs = Infinity;
+    const end = this.#stall();
     process.pause();
     return () => {
-      this.stalledUntilMs = this.host.world.nowMs;
+      end();
       process.resume();
     };
   }
@@ -70,6 +71,12 @@ export class Client {
     process.after(0, () =>
       process.sockets.forEach((socket) => socket.destroy(systemError("ECONNRESET", "read"))),
     );
+  }
+
+  #stall(): () => void {
+    const stall = { startMs: this.host.world.nowMs, endMs: Infinity };
+    this.stalls.push(stall);
+    return () => void (stall.endMs = this.host.world.nowMs);
   }
 
   #restart(): Promise<void> {

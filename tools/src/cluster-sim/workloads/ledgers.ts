@@ -16,7 +16,7 @@ interface Ledger {
   /** Resolves with the position of the entry, from 1. */
   append(entry: [id: number, value: string]): Promise<number>;
   count(isFromReplica: boolean): Promise<number>;
-  /** Asks the replicas in turn. */
+  /** A service asks its replicas in turn. `Invariants` compares those of the state machine. */
   ids(): Promise<number[]>;
 }
 

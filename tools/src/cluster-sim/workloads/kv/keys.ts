@@ -22,6 +22,14 @@ export const keys: Workload = async (app, random) => {
   const { cluster } = app;
   const { losses } = cluster;
   const mirror = await new Mirror(app, "keys").start(random);
+  if (random.chance(0.5)) {
+    // The limits are part of the state that replicas must agree on.
+    await cluster.program(async () =>
+      (await connect(cluster.endpoints, cluster.login("admin"))).keepHistory({
+        revisions: 200_000,
+      }),
+    );
+  }
   const history: { request: Request; at: number; call: Call<Response[]> }[] = [];
   const problems: string[] = [];
   /** By key, the last value that was sent. */
@@ -115,9 +123,18 @@ export const keys: Workload = async (app, random) => {
     await app.client(name, async () => {
       const kv = await connect(cluster.endpoints, { ...app.options(random), session });
       app.repeat(2000, async () => {
-        // A client joins its puts when several follow each other in consecutive turns.
-        const kinds = random.chance(0.6) ? ["put"] : ["put", "batch", "cas", "delete"];
-        const calls = await app.burst(random, () => write(writing, kv, random.pick(kinds)));
+        // A client batches its puts when several follow each other in consecutive turns.
+        const kinds = random.chance(0.5) ? ["put"] : ["put", "batch", "cas", "delete", "delete"];
+        const calls = await app.burst(random, () => {
+          if (kinds.length > 1) {
+            // This read waits for its confirmation while the writes are applied.
+            setTimeout(
+              () => void read(null, kv, "get", [keyAt(random.int(-1, 0))]),
+              random.int(1, 15),
+            );
+          }
+          return write(writing, kv, random.pick(kinds));
+        });
         const revisions = calls.flatMap(({ result }) => result?.[0]?.revision || []);
         if (
           cluster.isCalmSince(calls[0]?.startMs ?? 0) &&

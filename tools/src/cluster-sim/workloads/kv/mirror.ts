@@ -1,5 +1,7 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { connect, type KvChange, type KvClient, type KvNode } from "@dt/kv";
+import { errorCodeOf } from "@dt/codec/internal";
+import { connect, type KvChange, type KvClient, type KvNode, type KvWatch } from "@dt/kv";
 import { listEntries } from "@dt/kv/internal";
 import type { SimRandom } from "@dt/raft/testing";
 import { CONFIG } from "../../cluster/groups.ts";
@@ -42,21 +44,24 @@ export class Mirror {
     const activity = app.activity(`watch of ${this.#directory}`, CONFIG);
     await app.client(`${this.#directory}-watcher`, async () => {
       const kv = await connect(app.cluster.endpoints, app.options(random));
-      const options = {
-        prefix: true,
-        previous: true,
-        replica: random.chance(0.5),
-        timeoutMs: 600_000,
-      };
+      const options = { prefix: true, previous: true, replica: random.chance(0.5) };
+      /** During an outage, the start of a watch times out. */
+      const watch = (from?: number): Promise<KvWatch> =>
+        kv
+          .watch(`${this.#directory}/`, { ...options, from, initial: from === undefined })
+          .catch(async (error: unknown) => {
+            if (errorCodeOf(error) === "DT_KV_COMPACTED") {
+              throw error;
+            }
+            app.onError(error);
+            return watch(await sleep(500, from));
+          });
       let from = this.#revision === 0 ? undefined : this.#revision + 1;
       void app.follow(CONFIG, "DT_KV_COMPACTED", async () => {
-        const start = { from, initial: from === undefined };
+        const watching = watch(from);
+        let mayBeState = from === undefined;
         from = undefined;
-        let mayBeState = start.initial;
-        for await (const change of await kv.watch(`${this.#directory}/`, {
-          ...options,
-          ...start,
-        })) {
+        for await (const change of await watching) {
           if (change.kind === "state" && !mayBeState) {
             this.#problems.push(
               `the watch replaced the changes up to revision ${change.revision} with a state`,

@@ -191,6 +191,7 @@ export const transactions: Workload = async (app, random) => {
     ...(await mirror.check()),
     ...views.filter(({ call }) => isKept(call)).flatMap(wrongViews),
     ...writes.flatMap(wrongWrites),
-    ...staleResults("revision", revisions.filter(isKept)),
+    // A new history starts beyond the revisions that were lost.
+    ...staleResults("revision", revisions.filter(isKept), revisions),
   ];
 };

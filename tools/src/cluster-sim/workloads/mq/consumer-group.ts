@@ -13,8 +13,8 @@ interface Commit extends Interval {
 }
 
 /**
- * Members come, go and crash. The group must process every message, commit only what it has processed, and never return behind a
- * confirmed commit. The result lists the violations.
+ * Members come, go and crash. The group must process every message, commit only what it has processed, and never return to an offset
+ * before a confirmed commit. The result lists the violations.
  */
 export async function consumerGroup(
   app: Application,
@@ -92,8 +92,16 @@ export async function consumerGroup(
           return;
         }
         if (random.chance(0.3)) {
+          const { memberId } = member;
           const call = await app.call(null, () => member.commit());
-          if (call.result?.length === 0 && cluster.isCalmSince(call.startMs)) {
+          // A member that was evicted meanwhile has nothing to commit.
+          if (
+            call.result?.length === 0 &&
+            member.memberId === memberId &&
+            member.positions().length === before.length &&
+            before.length > 0
+          ) {
+            world.reach("confirmed commit");
             commits.push(...before.map((position) => ({ ...position, ...call })));
           }
         } else if (random.chance(0.08)) {
@@ -153,8 +161,5 @@ export async function consumerGroup(
         ]
       : [];
   };
-  return () => {
-    commits.forEach(() => world.reach("confirmed commit"));
-    return [...problems, ...positions.flatMap(undone)];
-  };
+  return () => [...problems, ...positions.flatMap(undone)];
 }

@@ -7,6 +7,8 @@ import type { Client } from "../client.ts";
 
 /** The clocks of two healthy hosts differ by less. */
 const CLOCK_MS = 50;
+/** A worker's default. */
+const LEASE_MS = 30_000;
 
 interface Run {
   readonly startMs: number;
@@ -29,23 +31,27 @@ export interface TrackedJob {
   isFinished?: Call<boolean>;
 }
 
-/** Beyond the rules of `checkJobs`, a job must not start early, beside a leased run, or after it has finished. */
+/** Beyond the rules of `checkJobs`, a job must not start early, while another run holds its lease, or after it has finished. */
 export class JobHistory {
   readonly #app: Application;
   readonly #topic: string;
   readonly #jobs = new Map<string, TrackedJob>();
   readonly #workers = new Set<Client>();
-  readonly #hasOneWorker: boolean;
+  /** When workers have reported errors. */
+  readonly #errorTimes: number[] = [];
   readonly #problems: string[] = [];
 
-  constructor(app: Application, topic: string, workers: number) {
+  constructor(app: Application, topic: string) {
     this.#app = app;
     this.#topic = topic;
-    this.#hasOneWorker = workers === 1;
   }
 
   onWorker(worker: Client): void {
     this.#workers.add(worker);
+  }
+
+  onWorkerError(): void {
+    this.#errorTimes.push(this.#app.nowMs);
   }
 
   onSent(value: string, options: QueueSendOptions, send: Call<SentJob>): TrackedJob {
@@ -64,7 +70,10 @@ export class JobHistory {
       endMs: Infinity,
       isDone: false,
       retryAtMs: 0,
-      isLeased: () => run.endMs === Infinity && !signal.aborted && worker.stalledUntilMs < startMs,
+      isLeased: () =>
+        run.endMs === Infinity &&
+        !signal.aborted &&
+        worker.stalls.every(({ endMs }) => endMs < startMs),
     };
     if (job === undefined) {
       this.#problems.push(`${value} was never sent`);
@@ -185,13 +194,16 @@ export class JobHistory {
     ];
   }
 
-  /** A delivery counts as an attempt if its worker crashed or paused, or if another worker took the job meanwhile. */
+  /** Whether a worker crashed or paused while it could have had the job, or stayed cut off for most of a lease. */
   #mayHaveStalled({ send, runs }: TrackedJob): boolean {
+    const startMs = runs[0]?.startMs ?? send.startMs;
     return (
-      !this.#app.cluster.isCalmSince(send.startMs) &&
-      (runs.length > 0 ||
-        !this.#hasOneWorker ||
-        [...this.#workers].some(({ stalledUntilMs }) => stalledUntilMs > send.startMs))
+      [...this.#workers].some(({ stalls }) =>
+        stalls.some((stall) => stall.endMs > startMs && stall.startMs < send.endMs + LEASE_MS),
+      ) ||
+      this.#errorTimes.some(
+        (timeMs) => timeMs > startMs + LEASE_MS / 2 && timeMs < send.endMs + 2 * LEASE_MS,
+      )
     );
   }
 }

@@ -39,7 +39,7 @@ const KINDS = {
 export const jobs: Workload = async (app, random) => {
   const { cluster } = app;
   const workers = ["worker-1", "worker-2"].slice(random.pick([0, 0, 1]));
-  const history = new JobHistory(app, TOPIC, workers.length);
+  const history = new JobHistory(app, TOPIC);
   const failure = new Error("the first attempt fails");
   const kinds = sample(random, Object.keys(KINDS) as (keyof typeof KINDS)[], random.int(3, 6));
   await createTopic(
@@ -61,9 +61,11 @@ export const jobs: Workload = async (app, random) => {
       const configure = (): Promise<void> =>
         queue.configure({ keyConcurrency: 1, keepFinishedMs: 10_000 });
       await configure();
-      // The manual says to repeat it after a recovery.
       app.repeat(3000, () =>
-        app.call(activity, app.mayMeetLoss(TOPIC) ? configure : async () => {}),
+        app.call(activity, async () => {
+          // The manual says to repeat it after a recovery.
+          await (app.mayMeetLoss(TOPIC) ? configure() : queue.status());
+        }),
       );
     });
   }
@@ -71,7 +73,12 @@ export const jobs: Workload = async (app, random) => {
   for (const name of workers) {
     await app.client(name, async (client) => {
       const worker = (await open()).worker({
-        onError: (error) => error === failure || app.onError(error),
+        onError(error) {
+          if (error !== failure) {
+            history.onWorkerError();
+            app.onError(error);
+          }
+        },
       });
       const handle = async (message: { value: string }, job: Job): Promise<string> => {
         const { signal, tries } = job;

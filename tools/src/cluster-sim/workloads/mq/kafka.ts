@@ -39,7 +39,7 @@ export const kafka: Workload = async (app, random) => {
   }
   // Faults begin when the group has read each partition. With committed offsets, it needs no restart after a restore or a recovery.
   const reads = Array.from({ length: partitions }, (_, partition) =>
-    app.activity(`Kafka reads of partition ${partition}`, COORDINATOR, ...NEEDS),
+    app.activity(`Kafka reads of partition ${partition}`, ...NEEDS, COORDINATOR),
   );
   for (const name of ["kafka-member-1", "kafka-member-2"].slice(random.int(0, 1))) {
     void app.client(name, async () => {

@@ -6,8 +6,10 @@ import type { Call, Workload } from "../application.ts";
 
 const TOPIC = "expiring";
 const RETENTION_MS = 15_000;
-/** The manual's bound, and the time for a last check in a cluster that has just healed. */
-const EXPIRY_MS = RETENTION_MS + 70_000 + 20_000;
+/** A leader checks every 10 seconds. */
+const CHECK_MS = 12_000;
+/** The manual's bound. */
+const EXPIRY_MS = RETENTION_MS + 60_000 + CHECK_MS;
 
 /** Retention and trims must delete only what they may, and the rest must stay readable. */
 export const retention: Workload = async (app, random) => {
@@ -71,6 +73,7 @@ export const retention: Workload = async (app, random) => {
 
   return async () => {
     const stored = new Map<number, string>();
+    await world.sleep(CHECK_MS);
     const { startOffset } = await cluster.program(async () => {
       const mq = await connect(cluster.endpoints, cluster.login("app"));
       const { offset: end } = await mq.producer().send(TOPIC, "end");
@@ -92,8 +95,8 @@ export const retention: Workload = async (app, random) => {
           return `${value.trim()} is missing at offset ${call.result?.offset}`;
         }
         return call.endMs + EXPIRY_MS < app.nowMs &&
-          cluster.isCalmSince(app.nowMs - 20_000) &&
-          app.hasExactTime(0)
+          app.hasExactTime(0) &&
+          !losses.affects(TOPIC, { ...call, endMs: app.nowMs })
           ? `${value.trim()} does not expire`
           : [];
       }),

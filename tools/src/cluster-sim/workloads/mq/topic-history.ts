@@ -229,7 +229,9 @@ export class TopicHistory {
       ({ group, value }) => group === undefined && !stored.has(value),
     )) {
       const value = final.get(`${read.partition}/${read.offset}`) ?? "";
-      const isTail = (this.#sends.get(value)?.call.startMs ?? Infinity) < read.timeMs;
+      const isTail =
+        (this.#sends.get(value)?.call.startMs ?? Infinity) < read.timeMs &&
+        this.#app.cluster.losses.covers(this.topic, { startMs: read.timeMs, endMs: read.timeMs });
       if (
         isTail &&
         !reads.some((each) => each.consumer === read.consumer && each.value === value)
