@@ -63,6 +63,35 @@ describe("G4 corruption of the journal", () => {
     }
   });
 
+  test("an unreadable segment header affects only its group, which gets a lost end", async () => {
+    const { disk, models } = await crashed();
+    disk.fault = ({ kind, path }) =>
+      kind === "read" && path.startsWith("/data/4/log/") ? { error: "EIO" } : null;
+    await using data = await openOn(disk, ROOMY);
+    expect(data.recovered).toMatchObject({
+      damagedGroups: [4],
+      brokenFiles: ["/data/journal-0.1.broken"],
+    });
+    const other = data.log(5, SMALL);
+    await models[4]?.check(other, await other.open());
+    disk.fault = () => null;
+    const log = data.log(4, SMALL);
+    await log.open();
+    expect(log.lostEnd?.file).toContain("/data/4/log/");
+  });
+
+  test("a segment header whose read fails once loses nothing", async () => {
+    const { disk, models } = await crashed();
+    let failures = 1;
+    disk.fault = ({ kind, path }) =>
+      kind === "read" && path.startsWith("/data/4/log/") && failures-- > 0
+        ? { error: "EIO" }
+        : null;
+    const { data } = await reopened(disk, models);
+    expect(data.recovered?.damagedGroups).toEqual([]);
+    await data.close();
+  });
+
   test("is harmless if the segment has the bytes", async () => {
     const { disk, models } = await crashed(EVERYTHING_SURVIVES, 9000);
     disk.damage("/data/journal-0", damageGroup4);

@@ -7,6 +7,7 @@
 //   was synced, the directory is rejected.
 // - a flush in a synced frame, which the segment also lacks: The durable mark is set to the group's last synced flush, so
 //   the log opens with a gap. Version 1 lacks that information, so the group gets a damage marker.
+// - the header of a flush's segment is unreadable: The group gets a lost end, because a later read may succeed.
 // - a file is missing, ends inside a block, belongs to another store, or has lost both its header and first frame: The
 //   journal id identifies the logs that get a lost end.
 import { crc32 } from "@dt/codec";
@@ -15,6 +16,7 @@ import { unlessMissing } from "@dt/codec/internal";
 import { segmentsPath } from "../directory/log-directory.ts";
 import { readInto, readSmallFile, syncFile, writeFrom, isZero } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
+import { SalvagedFile } from "../fs/salvaged-file.ts";
 import {
   decodeJournalHeader,
   frameAt,
@@ -98,7 +100,7 @@ export async function replayJournal(
   }
   const frames = journals.map((journal, i) => framesOf(journal, journals[i + 1]));
   const copy = (): Promise<Copied> => copyFrames(fileSystem, directory, journals, frames);
-  const { copied, ends, lost, skipped } = await copy().catch(async (error: unknown) => {
+  const { copied, ends, lost, unread, skipped } = await copy().catch(async (error: unknown) => {
     if (!isOutOfSpace(error)) {
       throw error;
     }
@@ -113,6 +115,10 @@ export async function replayJournal(
     if (!(await keepAcknowledgedEnd(fileSystem, group, { groupId, storeId }, end))) {
       await markDamage(fileSystem, group, damagedAt);
     }
+  }
+  for (const [groupId, file] of unread) {
+    const damagedAt = { file, offset: 0, index: 0, isEndLost: true };
+    await markDamage(fileSystem, join(directory, String(groupId)), damagedAt);
   }
   const file = incomplete.find(
     (path) => JOURNAL_NAMES.indexOf(basename(path)) < (life?.files ?? 0),
@@ -129,7 +135,11 @@ export async function replayJournal(
     }
   }
   await removeJournal(fileSystem, directory);
-  return { copied, damagedGroups: [...new Set([...lost.keys(), ...ended])], brokenFiles };
+  return {
+    copied,
+    damagedGroups: [...new Set([...lost.keys(), ...unread.keys(), ...ended])],
+    brokenFiles,
+  };
 }
 
 interface Copied {
@@ -138,6 +148,8 @@ interface Copied {
   /** For each group, the last synced flush and the first lost one. */
   readonly ends: ReadonlyMap<number, Extent>;
   readonly lost: ReadonlyMap<number, DamagedPosition>;
+  /** For each group, a segment whose flushes were skipped because its header is unreadable. */
+  readonly unread: ReadonlyMap<number, string>;
   /** Journal files with a corrupt flush, or with a flush whose segment has a corrupt header. */
   readonly skipped: ReadonlySet<string>;
 }
@@ -153,6 +165,7 @@ async function copyFrames(
   const skipped = new Set<string>();
   const ends = new Map<number, Extent>();
   const lost = new Map<number, DamagedPosition>();
+  const unread = new Map<number, string>();
   let copied = 0;
   try {
     for (const [i, journal] of journals.entries()) {
@@ -164,8 +177,11 @@ async function copyFrames(
           at += extent.length;
           const segment = await openSegment(fileSystem, directory, extent, segments);
           const isIntact = crc32(content, 0, content.length) === extent.crc;
-          if (segment === "damaged" || (segment !== "gone" && !isIntact)) {
+          if (segment !== "gone" && (typeof segment === "string" || !isIntact)) {
             skipped.add(journal.path);
+          }
+          if (segment === "unreadable") {
+            unread.set(extent.groupId, segmentPathOf(directory, extent));
           }
           if (typeof segment === "string") {
             continue;
@@ -196,7 +212,7 @@ async function copyFrames(
       }
     }
   }
-  return { copied, ends, lost, skipped };
+  return { copied, ends, lost, unread, skipped };
 }
 
 /** Frees the space after the frames of a journal file. */
@@ -338,8 +354,12 @@ interface OpenSegment {
   readonly path: string;
 }
 
-/** A segment that was deleted or replaced is "gone". One whose header cannot be read is "damaged". */
-type FoundSegment = OpenSegment | "gone" | "damaged";
+/** A segment that was deleted or replaced is "gone". The other two describe its header. */
+type FoundSegment = OpenSegment | "gone" | "corrupt" | "unreadable";
+
+function segmentPathOf(directory: string, { groupId, segmentFirstIndex }: Extent): string {
+  return join(segmentsPath(join(directory, String(groupId))), segmentName(segmentFirstIndex));
+}
 
 async function openSegment(
   fileSystem: FileSystem,
@@ -347,8 +367,7 @@ async function openSegment(
   extent: Extent,
   segments: Map<string, FoundSegment>,
 ): Promise<FoundSegment> {
-  const group = join(directory, String(extent.groupId));
-  const path = join(segmentsPath(group), segmentName(extent.segmentFirstIndex));
+  const path = segmentPathOf(directory, extent);
   const key = `${path} ${extent.seed}`;
   const known = segments.get(key);
   if (known !== undefined) {
@@ -362,22 +381,26 @@ async function openSegment(
       opened = { file, path };
     } else {
       await file.close();
-      opened = seed === null ? "damaged" : "gone";
+      opened = typeof seed === "string" ? seed : "gone";
     }
   }
   segments.set(key, opened);
   return opened;
 }
 
-/** Returns null for a corrupt header. Opening the log reports that. */
-async function seedOf(file: StoredFile, path: string): Promise<number | null> {
+/** Opening the log reports a corrupt or unreadable header. */
+async function seedOf(file: StoredFile, path: string): Promise<number | "corrupt" | "unreadable"> {
   const block = Buffer.alloc(SEGMENT_HEADER_BYTES);
-  await readInto(file, block, 0, block.length, 0);
+  const salvaged = new SalvagedFile(file);
+  await readInto(salvaged, block, 0, block.length, 0);
+  if (salvaged.loss !== null) {
+    return "unreadable";
+  }
   try {
     return decodeSegmentHeader(block, path).crc;
   } catch (error) {
     if (error instanceof LogError && error.code === "DT_LOG_CORRUPT") {
-      return null;
+      return "corrupt";
     }
     throw error;
   }
@@ -386,6 +409,6 @@ async function seedOf(file: StoredFile, path: string): Promise<number | null> {
 /** Whether the segment already contains the bytes of an extent. */
 async function holds(file: StoredFile, { position, length, crc }: Extent): Promise<boolean> {
   const bytes = Buffer.alloc(length);
-  const read = await readInto(file, bytes, 0, length, position);
+  const read = await readInto(new SalvagedFile(file), bytes, 0, length, position);
   return read === length && crc32(bytes, 0, length) === crc;
 }
