@@ -136,6 +136,7 @@ export const AIMED_FAULTS = {
     for (const pauseMs of [200, random.pick([1000, 6000]), 200, 200, 200, 200]) {
       app.hurry();
       await world.sleep(random.between(0, 50));
+      await takeSnapshots(sample(random, machines, Number(random.chance(0.5))));
       for (const { groupId, leader, voters } of groupsOn(machines)) {
         const former = first.find((each) => each.groupId === groupId)?.leader?.nodeId ?? 0;
         const [to] =
@@ -165,7 +166,9 @@ export const AIMED_FAULTS = {
     world.reach("clients");
     for (const client of sample(random, app.clients, random.int(2, 5))) {
       app.hurry();
-      await world.sleep(random.between(0, 200));
+      await world.sleep(random.between(0, 50));
+      await takeSnapshots(sample(random, app.cluster.machines, 1));
+      await world.sleep(random.between(0, 150));
       const name = random.pick(["client-crash", "client-crash", "client-pause"]);
       const end = faults.begin({ name, victims: [] }, client.host.name);
       const heal = name === "client-crash" ? client.crash(random.chance(0.3)) : client.pause();

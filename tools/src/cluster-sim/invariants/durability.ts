@@ -6,7 +6,6 @@ import { DataDirectory, readIdentity, nodeFileSystem, type FileLog } from "@dt/r
 import { NOTHING_SURVIVES, randomCrash } from "@dt/raft-log-file/testing";
 import type { SimRandom } from "@dt/raft/testing";
 import { DATA_DIR } from "../cluster/machine.ts";
-import { current } from "../runtime/context.ts";
 import type { Disk } from "../runtime/disk.ts";
 import { Host } from "../runtime/host.ts";
 import { SimProcess } from "../runtime/sim-process.ts";
@@ -92,6 +91,9 @@ export class Durability {
         done(error);
       });
     };
+    const close = log.close.bind(log);
+    log.close = () =>
+      close().finally(() => Object.assign(this.#opened.get(log) ?? {}, { isClosed: true }));
     log.remove = (...args) => {
       logs.delete(groupId);
       return remove(...args);
@@ -131,7 +133,12 @@ export class Durability {
       disk,
       this.#random.chance(0.7) ? worst : randomCrash(this.#random),
     );
-    const expected = new Map(logs.map((log) => [log.groupId, log.expectation()]));
+    const expected = logs.map((log) => ({
+      groupId: log.groupId,
+      compare: log.expectation(),
+      // A database needs no snapshot, and the removal of a closed replica begins with its snapshots.
+      needsSnapshot: !log.isClosed && disk.find(`${DATA_DIR}/${log.groupId}/state`) === undefined,
+    }));
     this.#isRecovering = true;
     void this.#recoverer
       .run(() => recover(expected))
@@ -147,7 +154,11 @@ export class Durability {
 
 /** Opens the data directory as a restart would, and returns what it has lost. */
 async function recover(
-  expected: ReadonlyMap<number, ReturnType<StoredLog["expectation"]>>,
+  expected: readonly {
+    groupId: number;
+    compare: ReturnType<StoredLog["expectation"]>;
+    needsSnapshot: boolean;
+  }[],
 ): Promise<string[]> {
   const identity = await readIdentity(nodeFileSystem, DATA_DIR);
   if (identity === null) {
@@ -156,7 +167,7 @@ async function recover(
   const { clusterId, nodeId } = identity;
   await using data = await DataDirectory.open({ path: DATA_DIR, clusterId, nodeId }, NO_LOCK);
   const problems: string[] = [];
-  for (const [groupId, compare] of expected) {
+  for (const { groupId, compare, needsSnapshot } of expected) {
     const [log, snapshots] = [
       data.log(groupId, { segmentBytes: 64 << 10 }),
       data.snapshots(groupId),
@@ -164,13 +175,12 @@ async function recover(
     const state = await log.open();
     const listed = await snapshots.open();
     const { index = 0 } = (await firstIntact(snapshots, listed)) ?? {};
-    const hasStore = current().host.disk.find(`${DATA_DIR}/${groupId}/state`) !== undefined;
     problems.push(
       ...[
         ...compare(state, index),
         ...(log.lostEnd === null ? [] : ["may have lost its last entries"]),
         ...(index === (listed[0]?.index ?? 0) ? [] : ["has a corrupt snapshot"]),
-        ...(index >= state.prevIndex || hasStore
+        ...(index >= state.prevIndex || !needsSnapshot
           ? []
           : [`has no snapshot for entry ${state.prevIndex}`]),
       ].map((text) => `group ${groupId} ${text}`),

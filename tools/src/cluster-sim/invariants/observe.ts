@@ -8,6 +8,7 @@ import { Machine } from "../cluster/machine.ts";
 import { current } from "../runtime/context.ts";
 import { Invariants } from "./invariants.ts";
 import { describe } from "./replica-state.ts";
+import { withTrialRestore } from "./trial-restore.ts";
 
 /** Offsets in a record batch of Kafka's format. */
 const BATCH = { entryKind: 1, codec: 22, count: 57 };
@@ -76,7 +77,7 @@ function observeGroups(): void {
     if (stateMachine.takeSnapshot !== undefined) {
       wrap(stateMachine, "takeSnapshot", (_invariants, _machine, take, level) => {
         invariants.compare(opened);
-        return take?.(level);
+        return take && withTrialRestore(opened, take(level), level);
       });
     }
     const onOpened = (group: RaftGroup): void => {
@@ -145,6 +146,7 @@ function countBatches(): void {
 
 /** A retry rarely meets a restored session, so each encoded table is decoded and compared. */
 function observeSessions(): void {
+  const encode = Reflect.get(SessionTable.prototype, "encode");
   const used = new WeakMap<SessionTable, Set<number>>();
   wrap(SessionTable.prototype, "admit", (_, table, original, call, timestampMs) => {
     used.set(table, (used.get(table) ?? new Set<number>()).add(call.session));
@@ -153,6 +155,16 @@ function observeSessions(): void {
       current().world.reach("retry of an applied session call");
     }
     return admission;
+  });
+  wrap(SessionTable.prototype, "takeOver", (_, table, original, other) => {
+    const expected = encode.call(other);
+    original(other);
+    if (!encode.call(table).equals(expected)) {
+      current().world.fail(
+        "divergence",
+        `a restore changes the sessions on ${current().host.name}`,
+      );
+    }
   });
   wrap(SessionTable.prototype, "encode", (_, table, original) => {
     const bytes = original();

@@ -18,6 +18,7 @@ export class StoredLog {
   term: number;
   vote: number;
   entries: LogTerms;
+  isClosed = false;
   /** The entries that a write replaces can be gone before it completes. */
   readonly #pending = new Set<Write>();
 

@@ -39,6 +39,7 @@ export async function addNode(cluster: Cluster, isObserver: boolean): Promise<vo
   const line = `cluster add ${machine.member} ${isObserver ? "--observer" : ""}`;
   const result = cluster.layout.hasPods ? null : await cluster.complete(line);
   await settle(cluster);
+  checkRole(cluster, machine, !isObserver || cluster.layout.hasPods);
   if (result?.stderr.includes("Run dt cluster balance to finish") === true) {
     await balance(cluster);
   }
@@ -59,10 +60,23 @@ export async function removeNode(cluster: Cluster, machine: Machine): Promise<vo
 
 /** The old node can be up or down. */
 export async function replaceNode(cluster: Cluster, machine: Machine): Promise<void> {
+  const isVoter = groupsOn(cluster.machines)[0].voters.includes(machine.nodeId);
   const successor = cluster.addMachine();
   cluster.start(successor);
   await cluster.complete(`cluster replace ${machine.nodeId} ${successor.member} --yes`);
   await decommission(cluster, machine, machine.nodeId);
+  checkRole(cluster, successor, isVoter);
+}
+
+function checkRole(
+  { machines, world }: Cluster,
+  { name, nodeId }: Machine,
+  isVoter: boolean,
+): void {
+  const [{ leader, voters }] = groupsOn(machines);
+  if (leader !== undefined && voters.includes(nodeId) !== isVoter) {
+    world.fail("honesty", `${name} should be ${isVoter ? "a voter" : "an observer"}`);
+  }
 }
 
 async function decommission(cluster: Cluster, machine: Machine, nodeId: number): Promise<void> {

@@ -246,6 +246,91 @@ export const MUTATIONS: readonly Mutation[] = [
     focus: ["messages", "recover", "reset"],
     seed: 3,
   },
+  {
+    id: "flush-is-not-synced",
+    patches: [
+      {
+        file: "raft-log-file/append/current-segment.js",
+        find: "this.#write(file.durable, this.#onDurable);",
+        replace: "this.#write(file.file, this.#onDurable);",
+      },
+    ],
+    failure: /^durability: .* as durable before it is synced/u,
+    focus: ["keys", "balance", "reset"],
+    seed: 1,
+  },
+  {
+    id: "snapshot-is-published-unsynced",
+    patches: [
+      {
+        file: "raft-log-file/snapshot/snapshot-writer.js",
+        find: "        this.#stagedBytes = 0;\n        await syncFile(this.#file);",
+        replace: "        this.#stagedBytes = 0;",
+      },
+      {
+        file: "raft-log-file/snapshot/snapshot-writer.js",
+        find: "                    await this.#rest(isUrgent);",
+        replace:
+          "                    await syncFile(this.#file);\n                    await this.#rest(isUrgent);",
+      },
+    ],
+    failure: /^durability: if .* has a corrupt snapshot/u,
+    focus: ["keys", "balance", "reset"],
+    seed: 1,
+  },
+  {
+    id: "read-round-needs-no-response",
+    patches: [
+      {
+        file: "raft/core/read/reads.js",
+        find: "Math.max(reads.confirmedToken, confirmedToken(s))",
+        replace: "Math.max(reads.askedToken, confirmedToken(s))",
+      },
+    ],
+    failure: /^raft: .* before a quorum has confirmed/u,
+    focus: ["keys", "balance", "reset"],
+    seed: 1,
+  },
+  {
+    id: "first-session-call-is-applied-twice",
+    patches: [
+      {
+        file: "raft/node/pipeline/proposal-stage.js",
+        find: "        this.#hasCalls = true;\n        handleCall(new SessionCall(call, this, hasResponded), handler);",
+        replace:
+          "        handleCall(new SessionCall(call, this, hasResponded), handler);\n        this.#hasCalls = true;",
+      },
+    ],
+    failure: /^machine: write \d+ has the rows/u,
+    focus: ["machine", "balance", "lost-responses"],
+    seed: 1,
+  },
+  {
+    id: "vote-ignores-uncommitted-entries",
+    patches: [
+      {
+        file: "raft/core/election/voter.js",
+        find: "request.lastIndex >= s.log.lastIndex);",
+        replace: "request.lastIndex >= s.commitIndex);",
+      },
+    ],
+    failure: /^raft: .* votes for/u,
+    focus: ["keys", "messages", "balance", "kill"],
+    seed: 1,
+  },
+  {
+    id: "snapshot-omits-partition-owners",
+    patches: [
+      {
+        file: "mq/group/consumer-group.js",
+        find: "            owners: [...this.#owners],\n",
+        replace: "",
+      },
+    ],
+    failure: /^divergence: /u,
+    focus: ["messages", "balance", "reset"],
+    seed: 1,
+  },
 ];
 
 /** Returns the first of `count` seeds that shows the fault, or null. */
