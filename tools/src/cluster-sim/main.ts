@@ -27,7 +27,7 @@ function positive(text: string): number {
 function range(text: string): number[] {
   const seeds = text.split("-").map(Number);
   if (!/^\d{1,15}(-\d{1,15})?$/u.test(text) || seeds[0] !== Math.min(...seeds)) {
-    throw new InvalidArgumentError("Expected a seed such as 7, or a range such as 1-100.");
+    throw new InvalidArgumentError("Expected a seed such as 7, or a rising range such as 1-100.");
   }
   return seeds;
 }
@@ -50,7 +50,7 @@ async function search(seeds: number[] | undefined, options: Options): Promise<vo
     while (next <= last && performance.now() < minutes * 60_000) {
       const request: RunRequest = {
         seed: next++,
-        focus: options.focus?.split(",") ?? [],
+        focus: options.focus?.split(/,\s*/u) ?? [],
         isVerbose: options.log === true,
         ...(file !== undefined && { scenario: [pathToFileURL(file).href, title] }),
       };

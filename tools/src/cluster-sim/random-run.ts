@@ -37,7 +37,10 @@ export async function randomRun(world: World, focus: readonly string[]): Promise
   const all = [...Object.keys(LAYOUTS), ...NAMES];
   const unknown = focus.find((name) => !all.includes(name));
   if (unknown !== undefined) {
-    throw new Violation("usage", `"${unknown}" is unknown; --focus takes some of ${all.join()}`);
+    throw new Violation(
+      "usage",
+      `"${unknown}" is unknown; --focus takes some of: ${all.join(", ")}`,
+    );
   }
   [...NAMES, ...PATHS].forEach((path) => (world.reached[path] = 0));
   Invariants.enable(world);

@@ -47,7 +47,8 @@ const MODELS: Readonly<Record<string, object>> = {
   // The CLI tries TLS to explain a closed connection. No simulated port accepts it.
   tls: { connect: () => new Duplex().destroy() },
   v8: {
-    serialize,
+    // V8 stores a whole number in either of two forms, depending on earlier runs. A copy has the short one.
+    serialize: (value: unknown) => serialize(deserialize(serialize(value))),
     deserialize,
     DefaultDeserializer,
     getHeapStatistics: () => ({ heap_size_limit: 2 ** 32 }),
