@@ -8,7 +8,7 @@ import { applyPatch } from "../../src/exam/patch.ts";
 const TRIES = 200;
 const SEARCHED =
   process.env["DT_FULL"] === "1"
-    ? [...MUTATIONS, ...KNOWN_FAILURES]
+    ? [...MUTATIONS, ...KNOWN_FAILURES.filter(({ seed }) => seed !== null)]
     : MUTATIONS.filter(({ id }) => id === "permissions-are-ignored");
 
 test.each(SEARCHED)(

@@ -93,13 +93,20 @@ export const PROCEDURES = {
       ? machines.slice(0, count)
       : sample(random, machines, count);
     // The leader of two replicas can have the only copy of its last entries.
+    const groups = groupsOn(machines);
+    const pair = groups.find(({ hasWitness }) => hasWitness && random.chance(0.5))?.leader;
+    // A leader that survives alone has entries which the others have replaced.
     const { leader } =
-      groupsOn(machines).find(({ hasWitness }) => hasWitness && random.chance(0.5)) ?? {};
-    const lost = leader === undefined ? neighbors : [leader.machine];
+      groups.findLast(({ voters }) => voters.length > 2 && random.chance(0.15)) ?? {};
+    const aimed =
+      pair === undefined
+        ? leader && machines.filter((each) => each !== leader.machine)
+        : [pair.machine];
+    const lost = aimed ?? neighbors;
     // The survivors should have different logs.
     const survivors = machines.filter((each) => !lost.includes(each));
     const lagging = sample(random, survivors, Number(survivors.length > 1 && random.chance(0.6)));
-    const isolatedMs = leader === undefined ? random.pick([0, 1000, 5000]) : 5000;
+    const isolatedMs = aimed === undefined ? random.pick([0, 1000, 5000]) : 5000;
     const disaster = await loseMachines(cluster, lost, isolatedMs, lagging);
     return () => recover(cluster, disaster, random);
   },

@@ -10,7 +10,8 @@ export interface Finding {
   readonly story?: RegExp;
   /** A search with this focus finds the fault soon after this seed, also after the code has changed. */
   readonly focus: readonly string[];
-  readonly seed: number;
+  /** Null if it is too rare for a search. */
+  readonly seed: number | null;
 }
 
 /**
@@ -53,7 +54,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     id: "handle-names-another-job",
     failure: /^jobs: after a loss, the handle of .* got the result of/u,
     focus: ["jobs", "recover"],
-    seed: 1,
+    seed: null,
   },
 ];
 

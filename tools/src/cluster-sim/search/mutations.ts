@@ -339,7 +339,8 @@ export async function searchFor(
   count: number,
 ): Promise<number | null> {
   await using simulator = new Simulator("patches" in finding ? { patches: finding.patches } : {});
-  for (let seed = finding.seed; seed < finding.seed + count; seed++) {
+  const first = finding.seed ?? 1;
+  for (let seed = first; seed < first + count; seed++) {
     const result = await simulator.run({ seed, focus: finding.focus });
     if (result.failures.some((failure) => explains(finding, failure, result))) {
       return seed;

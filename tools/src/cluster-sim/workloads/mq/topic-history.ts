@@ -30,6 +30,16 @@ type Step =
   | MoveEvent
   | (MoveEvent & { value: string });
 
+function positionOf({
+  partition,
+  offset,
+}: {
+  partition: string | number;
+  offset?: number;
+}): string {
+  return `${partition}/${offset}`;
+}
+
 /** What the producers and readers of a topic have observed. Every reader must get every stored message. */
 export class TopicHistory {
   readonly topic: string;
@@ -153,7 +163,17 @@ export class TopicHistory {
       return unreadable;
     }
     const stored = this.#readers.get(FINAL_READER) ?? new Set();
-    this.#reportSkippedTail(stored);
+    const final = new Map(
+      this.#reads().flatMap((read) =>
+        read.consumer === FINAL_READER ? [[positionOf(read), read.value]] : [],
+      ),
+    );
+    // A recovery can also keep the survivor's copy of a retried message, at another offset.
+    const isLost = (value: string, position: string): boolean => {
+      const { call } = this.#sends.get(value) ?? {};
+      return call !== undefined && final.get(position) !== value && losses.covers(this.topic, call);
+    };
+    this.#reportSkippedTail(final, isLost);
     // Compaction may remove any earlier message of a key before a reader gets to it.
     const due = new Map([...stored].map((value) => [this.#sends.get(value)?.key ?? value, value]));
     const skipped = await world.waitFor(READ_MS, () =>
@@ -164,23 +184,22 @@ export class TopicHistory {
           : `${reader} skipped ${missed.length} messages of ${this.topic}, from ${missed[0]}`;
       }),
     );
-    const discarded = new Set(
-      [...this.#sends].flatMap(([value, { call }]) =>
-        !stored.has(value) && losses.covers(this.topic, call) ? value : [],
-      ),
-    );
-    const sends = Array.from(this.#sends, ([value, { call, producer, ...facts }]): QueueEvent => ({
-      ...facts,
-      event: "send",
-      // A failed send may still arrive after later ones.
-      producer: call.outcome === "ok" ? producer : value,
-      value,
-      outcome: call.outcome,
-      ...(call.result && { partition: String(call.result.partition), offset: call.result.offset }),
-    }));
-    const events = [...sends, ...this.#steps].filter(
-      (each) => !("value" in each && discarded.has(each.value)),
-    );
+    const sends = Array.from(this.#sends, ([value, { call, producer, ...facts }]): QueueEvent => {
+      const position = call.result && !isLost(value, positionOf(call.result)) && call.result;
+      return {
+        ...facts,
+        event: "send",
+        // A failed send may still arrive after later ones.
+        producer: position ? producer : value,
+        value,
+        outcome: position === false ? "unknown" : call.outcome,
+        ...(position && { partition: String(position.partition), offset: position.offset }),
+      };
+    });
+    const events = [
+      ...sends,
+      ...this.#steps.filter((step) => !("value" in step && isLost(step.value, positionOf(step)))),
+    ];
     return [
       ...skipped,
       ...checkQueueHistory(
@@ -218,32 +237,35 @@ export class TopicHistory {
   }
 
   /** Reports the messages that a recovery has committed at offsets which a consumer had passed. Other checks then count them as read. */
-  #reportSkippedTail(stored: ReadonlySet<string>): void {
-    const reads = this.#steps.filter((step) => step.event === "read");
-    const final = new Map(
-      reads.flatMap((each) =>
-        each.consumer === FINAL_READER ? [[`${each.partition}/${each.offset}`, each.value]] : [],
-      ),
-    );
-    for (const read of reads.filter(
-      ({ group, value }) => group === undefined && !stored.has(value),
-    )) {
-      const value = final.get(`${read.partition}/${read.offset}`) ?? "";
-      const isTail =
-        (this.#sends.get(value)?.call.startMs ?? Infinity) < read.timeMs &&
-        this.#app.cluster.losses.covers(this.topic, { startMs: read.timeMs, endMs: read.timeMs });
-      if (
-        isTail &&
-        !reads.some((each) => each.consumer === read.consumer && each.value === value)
-      ) {
-        this.#app.cluster.world.fail(
-          "messages",
-          `after a recovery, ${read.consumer} skipped the survivor's ${value}`,
-        );
+  #reportSkippedTail(
+    final: ReadonlyMap<string, string>,
+    isLost: (value: string, position: string) => boolean,
+  ): void {
+    const reads = this.#reads().filter(({ group }) => group === undefined);
+    for (const read of reads.filter((each) => isLost(each.value, positionOf(each)))) {
+      const value = final.get(positionOf(read)) ?? "";
+      const isTail = (this.#sends.get(value)?.call.startMs ?? Infinity) < read.timeMs;
+      const isRepeated = reads.some(
+        (each) =>
+          each.consumer === read.consumer &&
+          each.value === value &&
+          positionOf(each) === positionOf(read),
+      );
+      if (isTail && !isRepeated) {
+        if (this.#readers.get(read.consumer)?.has(value) === false) {
+          this.#app.cluster.world.fail(
+            "messages",
+            `after a recovery, ${read.consumer} skipped the survivor's ${value}`,
+          );
+          this.onProcessed(read.consumer, value);
+        }
         Object.assign(read, { value });
-        this.#readers.get(read.consumer)?.add(value);
       }
     }
+  }
+
+  #reads(): Extract<Step, ReadEvent>[] {
+    return this.#steps.filter((step) => step.event === "read");
   }
 
   /** Reads each partition to its end, and then from a few offsets and times. */
