@@ -1,4 +1,5 @@
 // What a log reports as durable must survive a power loss at any later moment.
+import { basename } from "node:path";
 import { messageOf } from "@dt/codec/internal";
 import type { LogState, RaftLog } from "@dt/raft";
 import { firstIntact } from "@dt/raft/internal";
@@ -106,6 +107,10 @@ export class Durability {
     if (disk.find(`${DATA_DIR}/identity`) === undefined) {
       // A pod that rejoins has set its data aside.
       this.forget(disk);
+    }
+    if (operation === "rename" && path.startsWith(`${DATA_DIR}/dropped/`)) {
+      // A recovery starts the group empty, as its confirmed plan says.
+      this.#logs.get(disk)?.delete(Number(basename(path)));
     }
     if (kind === `sync ${DATA_DIR}/journal-`) {
       this.#world.reach("write in the journal");

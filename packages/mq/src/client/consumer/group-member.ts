@@ -68,6 +68,7 @@ export class GroupMember {
   /** Aborts the pending heartbeat when there is something to report. */
   #waiting: AbortController | null = null;
   #commitTimer: NodeJS.Timeout | null = null;
+  readonly #pendingCommits = new Set<Promise<CommitReply>>();
 
   constructor(
     channel: MqChannel,
@@ -283,6 +284,8 @@ export class GroupMember {
 
   /** Resolves when the start positions are committed, with the partitions that this member still owns. */
   async #openParts(names: readonly PartitionName[]): Promise<AssignedPartition[]> {
+    // A partition that was dropped during an outage can still have a commit in flight.
+    await Promise.allSettled(this.#pendingCommits);
     const own = await this.#committed(names.length <= MAX_POSITIONS ? names : undefined);
     const all = this.#start.canResolve(names, own) ? [] : await this.#committed();
     const committed = new Map([...own, ...all]);
@@ -408,7 +411,9 @@ export class GroupMember {
     ]);
     const { group, memberId } = this;
     const request = { group, memberId, positions };
-    const { refused } = await this.#call(MqCommand.commit, request, decodeJson<CommitReply>);
+    const call = this.#call(MqCommand.commit, request, decodeJson<CommitReply>);
+    this.#pendingCommits.add(call);
+    const { refused } = await call.finally(() => this.#pendingCommits.delete(call));
     due.forEach((part, at) => {
       if (!refused.includes(part.name)) {
         part.committedOffset = offsets[at] as number;
