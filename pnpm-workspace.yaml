@@ -43,7 +43,6 @@ catalog:
   classic-level: 3.0.0
   cli-progress: 3.12.0
   # For tests that build the first release.
-  cli-table3: 0.6.5
   cloud-config-client: 1.6.2
   commander: 15.1.0
   croner: 11.2.0

@@ -6,4 +6,5 @@ export const RELEASES: readonly string[] = [
   "b04252e8",
   "cddabb38",
   "715ebb5a",
+  "af74effd",
 ];

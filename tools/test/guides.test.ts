@@ -1,53 +1,20 @@
-import { globSync } from "node:fs";
 import { needsPrograms } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
-import { follow, readGuide, root } from "./guides/project.ts";
-import { missingLine, type Step, stepsOf } from "./guides/steps.ts";
+import { follow } from "./guides/project.ts";
+import { CURRENT } from "./guides/sources.ts";
+import { missingLine, stepsOf } from "./guides/steps.ts";
+import { pagesOf } from "./guides/walkthroughs.ts";
 
-const PROGRAMS = ["kcat", "etcdctl", "openssl", "curl", "python3", "kube-apiserver"];
-
-for (const page of globSync("docs/guides/*.md", { cwd: root })) {
-  const text = readGuide(page);
-  const programs = PROGRAMS.filter((name) => new RegExp(`^ *${name} `, "mu").test(text));
+for (const { page, steps, programs } of pagesOf(CURRENT)) {
   test(
     `${page} works from top to bottom`,
     { ...needsPrograms(...programs), timeout: 300_000 },
     async () => {
-      const steps = stepsOf(text);
       expect(steps.map(({ kind }) => kind)).toContain("run");
       await follow(steps);
     },
   );
 }
-
-test("the README's examples work", async () => {
-  const [first, ...examples] = stepsOf(readGuide("README.md"));
-  // The first block has the commands of a clone.
-  expect(first).toMatchObject({ text: expect.stringMatching(/^npm start /u) as unknown });
-  await follow(examples);
-});
-
-const READMES = globSync(["packages/*/README.md", "apps/server/README.md"], { cwd: root });
-
-test.each(READMES)("the example of %s runs as printed", async (page) => {
-  const text = /^```ts\n([^]*?)^```/mu.exec(readGuide(page))?.[1] ?? "";
-  expect(text).toContain("import ");
-  const servers = (readGuide(page).match(/(?<=start `)dt dev --\w+/gu) ?? []).map(
-    (command): Step => ({
-      line: 0,
-      kind: "background",
-      text: command,
-      expected: ["The cluster serves"],
-    }),
-  );
-  const printed = /(?<=(?:It|program|run) prints (?:`[^`]+` and )?`)[^`]+/gu;
-  const expected = readGuide(page).match(printed) ?? [];
-  await follow([
-    ...servers,
-    { line: 0, kind: "save", file: "example.mts", text },
-    { line: 0, kind: "run", text: "node example.mts", expected },
-  ]);
-});
 
 describe("the check of a page", () => {
   const block = (info: string, text: string): string => `\`\`\`${info}\n${text}\n\`\`\`\n`;

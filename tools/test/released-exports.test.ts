@@ -1,24 +1,19 @@
-import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join, posix } from "node:path";
-import { RELEASES } from "@dt/test-kit";
+import { posix } from "node:path";
 import { parseSync } from "oxc-parser";
 import { expect, test } from "vitest";
-import { root } from "./guides/project.ts";
+import { CURRENT, RELEASED, shownNames } from "./guides/sources.ts";
 
 type Read = (path: string) => string;
 type Exports = Record<string, { readonly types?: string }>;
-
-const git = (...args: string[]): string =>
-  execFileSync("git", args, { cwd: root, encoding: "utf8" });
-const readCurrent: Read = (path) => readFileSync(join(root, path), "utf8");
 
 /** The names that a source file exports. A value is listed as `value NAME` too, because a type cannot replace it. */
 function namesOf(read: Read, file: string): string[] {
   const entries = parseSync(file, read(file)).module.staticExports.flatMap((each) => each.entries);
   return entries.flatMap(({ exportName: { name }, moduleRequest, isType }) => {
     if (name === null) {
-      return namesOf(read, posix.join(posix.dirname(file), moduleRequest?.value ?? ""));
+      // These files of 0.6.0 have deprecated names and copies, which its manual does not import.
+      const from = posix.join(posix.dirname(file), moduleRequest?.value ?? "");
+      return from.endsWith("/legacy.ts") ? [] : namesOf(read, from);
     }
     return isType ? [name] : [name, `value ${name}`];
   });
@@ -36,15 +31,20 @@ function exportsOf(read: Read, manifest: string): string[] {
   });
 }
 
-test.each(RELEASES)("every name of %s is still exported", (release) => {
-  // The console is a web page, and no user imports its types.
-  const manifests = git("ls-tree", "-r", "--name-only", release)
-    .split("\n")
-    .filter((path) => /^((packages|apps)\/(?!console)[^/]+\/)?package\.json$/u.test(path));
-  const readReleased: Read = (path) => git("show", `${release}:${path}`);
-  const released = manifests.flatMap((manifest) => exportsOf(readReleased, manifest));
-  const current = new Set(manifests.flatMap((manifest) => exportsOf(readCurrent, manifest)));
+test("every export that the last release's manual shows is still exported", () => {
+  const manifests = RELEASED.list(
+    "package.json",
+    "packages/*/package.json",
+    "apps/server/package.json",
+  );
+  const shown = shownNames(RELEASED);
+  const released = manifests
+    .flatMap((manifest) => exportsOf((path) => RELEASED.read(path), manifest))
+    .filter((line) => shown.has(line.split(" ").at(-1) ?? ""));
+  const current = new Set(
+    manifests.flatMap((each) => exportsOf((path) => CURRENT.read(path), each)),
+  );
   expect(released).toContain("packages/kv/package.json .: value KvClient");
-  expect(released).toContain("packages/kv/package.json .: KvNode");
+  expect(released).toContain("packages/kv/package.json .: KvClientOptions");
   expect(released.filter((name) => !current.has(name))).toEqual([]);
 });

@@ -7,7 +7,8 @@ import { freePorts } from "@dt/raft/testing";
 import { findProgram, needsPrograms, TIMEOUT_MS, until } from "@dt/test-kit";
 import { chromium, type Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
-import { createProject, root } from "./guides/project.ts";
+import { createProject } from "./guides/project.ts";
+import { root } from "./guides/sources.ts";
 
 const HOLD_MS = 8000;
 

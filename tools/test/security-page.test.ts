@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { needsPrograms } from "@dt/test-kit";
 import { expect, test } from "vitest";
-import { follow, root } from "./guides/project.ts";
+import { follow } from "./guides/project.ts";
+import { root } from "./guides/sources.ts";
 import { type Step, stepsOf } from "./guides/steps.ts";
 
 function shell(kind: "run" | "fails", text: string, ...expected: string[]): Step {

@@ -30,7 +30,6 @@ const RENAME =
 
 const VERSIONS = {
   inputs: { migrations: [TABLES] },
-  failingInputs: { migrations: [TABLES, RECEIPT] },
   switched: { migrations: [TABLES] },
   receipts: { migrations: [TABLES, RECEIPT], column: "receipt" },
   rebuilt: { migrations: [TABLES, RECEIPT, REBUILD], column: "receipt" },
@@ -74,7 +73,7 @@ const methods = ({ write, read }: Service.StateBuilders<Service.Database>) => ({
 
 const definition = { name: "bank", migrations, methods };
 const Bank =
-  version === "inputs" || version === "failingInputs"
+  version === "inputs"
     ? defineService({ ...definition, state: "sqlite" })
     : defineService({ ...definition, database: "sqlite" });
 const error = (facts: { err?: unknown; reason?: unknown }, message: string): void =>

@@ -8,7 +8,6 @@ import { fileURLToPath } from "node:url";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { connect, type Method, type Service } from "@dt/service";
-import { queryService } from "@dt/service/internal";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
@@ -28,12 +27,12 @@ const WAIT = { timeoutMs: 120_000 };
 const IDS = [1, 2, 3];
 
 test(
-  "a loaded service of 0.3.0 switches to a database, and survives five deploys with killed leaders",
+  "a loaded service of 0.6.0 switches to a database, and survives five deploys with killed leaders",
   { timeout: 900_000 },
   async ({ skip }) => {
     const directory = scratchDirectory();
-    if ((await buildReleased("b04252e8", join(directory, "release"))) === null) {
-      skip("the history of the repository, with commit b04252e8, is not here");
+    if ((await buildReleased("af74effd", join(directory, "release"))) === null) {
+      skip("the history of the repository, with commit af74effd, is not here");
     }
     const released = join(directory, "release/packages/service/dist/src/index.js");
     const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
@@ -82,14 +81,6 @@ test(
 
     await using bank = await connect<Bank>("bank", members, WAIT);
     await using raft = new RaftClient({ endpoints: members, ...WAIT });
-    const UNSUPPORTED = { code: "DT_SERVICE_UNSUPPORTED", mayHaveExecuted: false };
-    await expect(bank.last.watch().next()).rejects.toMatchObject(UNSUPPORTED);
-    await expect(bank.last(undefined, { caller: "user:ann" })).rejects.toMatchObject(UNSUPPORTED);
-    const unsent = { id: 0, payer: 0, payee: 1, amount: 1 };
-    await expect(bank.transfer(unsent, { caller: "user:ann" })).rejects.toMatchObject(UNSUPPORTED);
-    await expect(
-      queryService(raft, { name: "bank", groupId: 2 }, "SELECT 1"),
-    ).rejects.toMatchObject(UNSUPPORTED);
     /** The acknowledged transfers by their position in the table. */
     const history = new Map<number, Transfer>();
     let newest = 0;
@@ -122,27 +113,22 @@ test(
     const leaderId = () =>
       until("a leader", async () => (await new RaftAdmin(raft, 2).status()).leaderId || null);
     /** Followers first. With `kills`, the leader is killed instead of stopped, and so is the next one. */
-    const deploy = async (version: BankOptions["version"], kills: boolean, library = CURRENT) => {
+    const deploy = async (version: BankOptions["version"], kills: boolean) => {
       const last = await leaderId();
       for (const nodeId of [...IDS.filter((id) => id !== last), last]) {
         await stop(nodeId, kills && nodeId === last ? "SIGKILL" : "SIGTERM");
-        await start(nodeId, version, library);
+        await start(nodeId, version, CURRENT);
         await progress();
       }
       if (kills) {
         const next = await leaderId();
         await stop(next, "SIGKILL");
         await progress();
-        await start(next, version, library);
+        await start(next, version, CURRENT);
       }
     };
     const isFilled = async () => (await bank.last()).extra !== null;
     const deploys = async () => {
-      await progress();
-      await deploy("failingInputs", false, released);
-      await until("0.3.0 to log the failed migration", () =>
-        errors.some((text) => text.startsWith("migration failed")),
-      );
       await progress();
       await deploy("inputs", false);
       await deploy("switched", false);

@@ -125,18 +125,6 @@ it("lets a user with one prefix run every command within it", async () => {
   expect(await run("alice", "kv history -r team")).toMatch(/^1 dt: DT_KV_DENIED: /u);
 });
 
-it("rejects a byte prefix while a node may be too old to revoke it", async () => {
-  await using old = await startCluster({
-    directory: scratchDirectory(),
-    nodeCount: 1,
-    settings: { raft: { maxLevel: 5 } },
-  });
-  await using raft = new RaftClient({ endpoints: old.endpoints, timeoutMs: 60_000 });
-  await expect(new ClusterAcl(raft).setBytePrefix("proxy", "read", "/apisix", 7)).rejects.toThrow(
-    "feature level 6",
-  );
-});
-
 it("shows and revokes a byte prefix", async () => {
   await using raft = new RaftClient({
     endpoints: cluster.endpoints,

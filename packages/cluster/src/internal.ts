@@ -91,7 +91,6 @@ export {
 } from "./metadata/wanted-replicas.ts";
 export { parseEntry } from "./metadata/parse-entry.ts";
 export { validGroups, wantedGroups } from "./metadata/valid-groups.ts";
-export { whenSupported } from "./metadata/when-supported.ts";
 export { addAbandoned } from "./node/abandoned-nodes.ts";
 export { RESERVE_FILE, DiskGuard } from "./node/disk-guard.ts";
 export { DiskSpace, type Space } from "./node/disk-space.ts";

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore } from "@dt/codec/internal";
 import { openSettings, Releases, type KvClient } from "@dt/kv";
-import { RaftClient } from "@dt/raft";
+import { RaftClient, RaftGroup } from "@dt/raft";
 import { adoptCopy } from "@dt/raft-log-file";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { askNodes } from "../src/admin/node-reports.ts";
 import { planRecovery, restoreBackup, saveBackup } from "../src/index.ts";
 import { dropCorruptEntries } from "../src/internal.ts";
@@ -352,25 +352,31 @@ test("entries that two replicas have dropped survive on the third", async () => 
   expect(await tree.get("lost/b")).toMatchObject({ kind: "value" });
 });
 
-test("revisions stay as older versions compute them until the feature level rises", async () => {
-  const site = await Site.start(1, { group: { ...QUICK, maxLevel: 4 } });
-  const tree = site.tree();
-  const revision = await tree.put("key", "1");
-  await site.stop();
-  await site.recover([1]);
-  await site.start(1);
-  expect(await tree.put("key", "2")).toBe(revision + 1);
-  await site.stop();
-  site.options = {};
-  await site.start(1);
-  await expect.poll(() => tree.put("key", "3")).toBeGreaterThan(1e9);
-});
-
-test("a sole survivor below level 5 ignores the lost nodes, and records no start that an older leader would drop", async () => {
-  const site = await Site.start(3, { group: { ...QUICK, maxLevel: 4 } });
+/** Returns a stopped site whose only key was written at feature level 4. */
+async function stoppedAtLevel4(count: number): Promise<Site> {
+  const open = RaftGroup.open.bind(RaftGroup);
+  using _spy = vi
+    .spyOn(RaftGroup, "open")
+    .mockImplementation((config, deps) =>
+      open({ ...config, options: { ...config.options, maxLevel: 4 } }, { ...deps, minLevel: 4 }),
+    );
+  const site = await Site.start(count);
   await site.tree().put("key", "old");
   await site.replicated(1);
+  expect(site.group(1, 1)?.status().level).toBe(4);
   await site.stop();
+  return site;
+}
+
+test("a recovery of data below level 5 moves the revisions before the first write", async () => {
+  const site = await stoppedAtLevel4(1);
+  await site.recover([1]);
+  await site.start(1);
+  expect(await site.tree().put("key", "new")).toBeGreaterThan(1e9);
+});
+
+test("a sole survivor with data below level 5 ignores the lost nodes", async () => {
+  const site = await stoppedAtLevel4(3);
   await site.recover([3]);
   await site.start(3);
   expect(site.group(3, 1)?.configuration.history).toMatchObject({ startMs: 0 });

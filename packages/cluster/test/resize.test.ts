@@ -1,4 +1,3 @@
-import { KvStateMachine } from "@dt/kv";
 import { ServiceError, Status } from "@dt/rpc";
 import { expect, test, vi } from "vitest";
 import { Site } from "./disaster.kit.ts";
@@ -29,14 +28,6 @@ test.for(["denied", "unauthenticated"] as const)(
     expect(groups[1]).toMatchObject({ replicas: 2, hasWitness: true });
   },
 );
-
-test("a resize to two replicas does not wait for a witness at feature level 0", async () => {
-  const old = () => ({ stateMachine: new KvStateMachine(), options: { maxLevel: 0 } });
-  const admin = (await Site.start(3, { kinds: { old } })).admin();
-  await admin.groups.add({ ...TREE, kind: "old" });
-  const { groups } = await admin.setReplicas([2], 2);
-  expect(groups[1]).toMatchObject({ replicas: 2 });
-});
 
 test("a resize to two replicas ends if another resize removes its witness", async () => {
   const site = await Site.start(3);

@@ -3,7 +3,6 @@ import { MemoryLog, NEW_WITNESS, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { CONFIG_GROUP_ID } from "../src/metadata/names.ts";
-import { whenSupported } from "../src/metadata/when-supported.ts";
 import { ClusterWitnessStore } from "../src/witness/cluster-witness-store.ts";
 import { addWitnessService } from "../src/witness/witness-service.ts";
 
@@ -27,8 +26,7 @@ async function start(): Promise<ClusterWitnessStore> {
 test("a rejected record does not block other records in the same batch", async () => {
   const store = await start();
   const witnessId = { groupId: 7, incarnation: 1, witness: 9 };
-  // Retry until the group supports these writes. Earlier attempts fail with a specific code.
-  await whenSupported(TIMEOUT_MS, () => store.create(witnessId));
+  await store.create(witnessId);
   const wrong = store.swap({ ...witnessId, groupId: 8 }, 0, { ...NEW_WITNESS, term: 3 });
   const read = store.read(witnessId);
   await expect(wrong).rejects.toThrow("a new witness record must not contain a vote");

@@ -113,7 +113,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
       complete(this.#pending.job, slice);
       this.#pending = null;
     }
-    // The cursor may come from the application or from an older version of @dt/raft.
+    // The cursor may come from the application.
     const canYield = entries.canYield === true;
     slice.left = canYield ? Math.min(slice.left, SLICE_WORK) : LONGEST_SLICE;
     if (slice.left <= 0) {

@@ -1,6 +1,5 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { RaftClient, type GroupOptions } from "@dt/raft";
-import { CommandTable } from "@dt/rpc";
 import { QUICK } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import type { KvChannel } from "../src/client/channel.ts";
@@ -11,9 +10,7 @@ import { decodeJoinedReply } from "../src/command/write/joined-puts.ts";
 import { KvCommand } from "../src/command/numbers.ts";
 import type { KvError } from "../src/errors.ts";
 import type { KvGuard } from "../src/server/guard.ts";
-import { addKvCommands } from "../src/server/kv-commands.ts";
 import type { KvServerOptions } from "../src/server/options.ts";
-import { HeldGroup } from "./held-group.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 
 const { put, joinedPuts, delete: remove } = KvCommand;
@@ -229,21 +226,6 @@ test.each([
     await burst(kv, 10);
   }
   expect(new Set(sent)).toEqual(new Set([put, PROBE]));
-});
-
-test("a group allows joining once all members support it", async () => {
-  const cluster = await startCluster();
-  let level = 0;
-  const group = Object.assign(new HeldGroup(), { status: () => ({ level }) });
-  const table = new CommandTable();
-  addKvCommands(table, group, group.stateMachine, { joinPuts: true });
-  cluster.commands[0]?.off(joinedPuts);
-  cluster.commands[0]?.on(joinedPuts, (...given) => table.find(joinedPuts)?.(...given));
-  const ask = (): Promise<unknown> =>
-    cluster.client.call(joinedPuts, GROUP_ID, encodeBatchPut, [], decodeJoinedReply);
-  await expect(ask()).rejects.toMatchObject({ remoteCode: "DT_KV_UNKNOWN_COMMAND" });
-  level = 1;
-  expect(await ask()).toEqual([]);
 });
 
 test("a request above a lowered entry limit fails, and the client sends puts separately until the limit grows", async () => {

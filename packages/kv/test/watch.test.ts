@@ -387,16 +387,6 @@ it("can go back as far as the replicated history limits allow, each set independ
   }
 });
 
-it("is rejected while a member may not support watches", async () => {
-  const old = await startKvCluster(1, { maxLevel: 0 });
-  onTestFinished(() => old.close());
-  const client = new KvClient(old.client, { groupId: GROUP_ID });
-  await client.put("a", "1");
-  await expect(client.watch("a", { timeoutMs: 300 })).rejects.toMatchObject({
-    code: "DT_KV_UNKNOWN_COMMAND",
-  });
-});
-
 it("receives messages of any size through a small window", async () => {
   const [{ host, port } = { host: "", port: 0 }] = cluster.addresses;
   await using raft = new RaftClient({

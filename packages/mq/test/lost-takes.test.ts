@@ -22,13 +22,10 @@ async function take({ mq }: QueueKit, id: TakeId, countsStalls = false): Promise
   return jobs.map(({ offset, tries, postponed = 0 }) => `${offset}/${tries - postponed}`);
 }
 
-test.each([
-  { maxLevel: 4, keyConcurrency: null },
-  { maxLevel: 5, keyConcurrency: 10 },
-])(
+test.each([{ keyConcurrency: null }, { keyConcurrency: 10 }])(
   "only the jobs of a lost take return, ahead of the backlog: %o",
-  async ({ maxLevel, keyConcurrency }) => {
-    const kit = await startQueue(1, [GROUP], { maxLevel });
+  async ({ keyConcurrency }) => {
+    const kit = await startQueue();
     await kit.queue.configure({ keyConcurrency });
     for (let count = 0; count < 10; count++) {
       await kit.queue.send("job", { key: "key" });
@@ -60,16 +57,26 @@ test("a late report leaves a job with the worker that has it now", async () => {
   expect(await kit.queue.status()).toMatchObject({ running: 1 });
 });
 
-test("a worker omits the id for a server that rejects it", async () => {
+test("the requests of clients before 0.6.0 are rejected with the upgrade step", async () => {
   const { mq, queue } = await startQueue();
   await queue.send("job");
-  const channel: MqChannel = {
-    call: (command, groupId, encode, argument, decode, options) =>
-      Object.is(decode, decodeLeases)
-        ? Promise.reject(new MqError({ code: "DT_MQ_REQUEST_MALFORMED", reason: "" }))
-        : mq.raft.call(command, groupId, encode, argument, decode, options),
-  };
-  const worker = new MqClient(channel, { groupId: GROUP }).worker("mail", "orders");
+  // `queue · count · lease · tags`, and from 0.3.0 on the dead-letter topic.
+  const take = Buffer.from([4, ...Buffer.from("mail"), 1, 100, 0]);
+  for (const [command, body] of [
+    [MqCommand.take, take],
+    [MqCommand.take, Buffer.concat([take, Buffer.of(0)])],
+    [MqCommand.inspectQueue, Buffer.from('{"op":"result","queue":"mail","offset":0}')],
+  ] as const) {
+    const call = mq.raft.call(
+      command,
+      GROUP,
+      (writer) => writer.bytes(body),
+      null,
+      () => null,
+    );
+    await expect(call).rejects.toThrow(/DT_MQ_OLD_CLIENT.*upgrade it to dt 0.6.0/u);
+  }
+  const worker = queue.worker();
   await worker.run(() => void worker.close());
   expect(await queue.status()).toMatchObject({ waiting: 0, running: 0 });
 });

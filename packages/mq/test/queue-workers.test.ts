@@ -1,14 +1,10 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { startBroker, type EmbeddedBroker } from "../src/broker/index.ts";
 import { handling } from "../src/client/worker/job-handler.ts";
-import type { SettleRequest, TakeRequest } from "../src/command/work.ts";
 import {
   connect,
-  MqClient,
-  MqError,
   UnrecoverableError,
   type Job,
-  type MqChannel,
   type MqConnection,
   type TopicQueue,
   type WorkerOptions,
@@ -200,24 +196,3 @@ test.each([
     expect(correct.toSorted((a, b) => a - b)).toEqual([...correct.keys()]);
   },
 );
-
-test("a worker omits the newer fields for a server that rejects them", async () => {
-  const queue = await newQueue();
-  await queue.send("");
-  const channel: MqChannel = {
-    call(command, ...rest) {
-      const { deadLetterTopic, jobs = [] } = (rest[2] ?? {}) as Partial<
-        TakeRequest & SettleRequest
-      >;
-      return deadLetterTopic !== undefined || jobs.some((job) => job.error ?? job.progress)
-        ? Promise.reject(new MqError({ code: "DT_MQ_REQUEST_MALFORMED", reason: "" }))
-        : mq.raft.call(command, ...rest);
-    },
-  };
-  const worker = new MqClient(channel).worker("q", queue.topic, { retryMs: 0 });
-  await worker.run(async (_, job) => {
-    await job.progress(1);
-    return job.tries === 1 ? job.retryIn(0) : void worker.close();
-  });
-  expect(await mq.describeQueues(queue.topic)).toMatchObject([{ open: 0, retries: 1 }]);
-});

@@ -53,7 +53,6 @@ const step = fc.oneof(
     }),
   },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("cancel" as const), pick: fc.nat(1000) }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant("upgrade" as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("trim" as const), count: fc.nat(2) }) },
   /** A new leader that starts from a snapshot. */
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("lead" as const) }) },
@@ -65,7 +64,6 @@ it("delivers due, unfinished jobs to one worker at a time, whatever workers and 
       let state = new PartitionState();
       let due = new DueJobs<OpenJob>();
       let dueRanges = new DueJobs();
-      let isExtended = false;
       let nowMs = 1_000_000;
       const messages: ModelMessage[] = [];
       const given: { readonly offset: number; readonly tries: number }[] = [];
@@ -82,12 +80,7 @@ it("delivers due, unfinished jobs to one worker at a time, whatever workers and 
         dueRanges.changed(plan.ranges.dueMs);
       };
       const planOf = (): WorkPlan =>
-        new WorkPlan(
-          state.queues.all.get("mail"),
-          state.startOffset,
-          nowMs,
-          isExtended ? state.marks : null,
-        );
+        new WorkPlan(state.queues.all.get("mail"), state.startOffset, nowMs, state.marks);
       const headersOf = (offset: number) => ({
         ...NO_JOB_HEADERS,
         dueMs: messages[offset]?.deliverMs ?? 0,
@@ -123,13 +116,10 @@ it("delivers due, unfinished jobs to one worker at a time, whatever workers and 
               messages.push({ deliverMs: dueMs, tries: 0, dueMs, isLeased: false, isDone: false });
             }
             break;
-          case "upgrade":
-            isExtended = true;
-            break;
           case "cancel": {
             const offset = each.pick % Math.max(1, messages.length);
             const message = messages[offset];
-            if (message !== undefined && isExtended) {
+            if (message !== undefined) {
               const isWaiting = !message.isDone && !(message.isLeased && message.dueMs > nowMs);
               const plan = planOf();
               expect(plan.cancel([{ offset, headers: headersOf(offset) }])).toBe(Number(isWaiting));
@@ -186,7 +176,7 @@ it("delivers due, unfinished jobs to one worker at a time, whatever workers and 
               expect(message.dueMs).toBeLessThanOrEqual(nowMs);
               expect(job.tries).toBe(++message.tries);
               message.dueMs = nowMs + LEASE_MS;
-              message.isLeased = isExtended;
+              message.isLeased = true;
               given.push(job);
             }
             store(plan);

@@ -171,16 +171,13 @@ test("an interceptor that would be skipped causes a warning", async () => {
   ]);
 });
 
-test("an unrelated option named metadata causes a warning, and sends none", async () => {
+test("metadata that is not an object of strings is rejected", async () => {
   const { sample } = await start([], { token: "default" });
-  using emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   for (const metadata of [{ a: 1 }, new Map([["a", "b"]]), "a"]) {
-    expect(await sample.metadata(undefined, { metadata: metadata as never })).toEqual({});
+    await expect(sample.metadata(undefined, { metadata: metadata as never })).rejects.toThrow(
+      "metadata: must be a plain object of strings",
+    );
   }
-  expect(emit).toHaveBeenCalledWith(
-    expect.stringContaining("metadata is ignored"),
-    "OptionWarning",
-  );
 });
 
 test("metadata reaches neither nested calls nor logs", async () => {

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { ClusterAdmin, restoreBackup, saveBackup } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { QUICK, until } from "@dt/test-kit";
+import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
@@ -246,16 +246,13 @@ describe("state in memory", () => {
     expect(await client.balance()).toBe(97);
   });
 
-  test.each([{}, { maxLevel: 3 }])(
-    "runs a migration once on the leader, with %j",
-    async (level) => {
-      let runs = 0;
-      const Migrated = withFee(0, { migrations: [(state) => void (state.balance += ++runs)] });
-      const cluster = await Cluster.start(Migrated, 1, { group: { ...QUICK, ...level } });
-      expect(await (await cluster.connect(Migrated)).pay(0)).toBe(101);
-      expect(runs).toBe(1);
-    },
-  );
+  test("runs a migration once on the leader", async () => {
+    let runs = 0;
+    const Migrated = withFee(0, { migrations: [(state) => void (state.balance += ++runs)] });
+    const cluster = await Cluster.start(Migrated, 1);
+    expect(await (await cluster.connect(Migrated)).pay(0)).toBe(101);
+    expect(runs).toBe(1);
+  });
 
   test("a leader with a changed write counts the code of a voter that has crashed", async () => {
     const V1 = withFee(0);
@@ -412,13 +409,6 @@ describe("state in memory", () => {
     expect(() => apply(EntryKind.upgrade, encodeJson(["migration 1"]))).toThrow(
       "Start the version in which it failed",
     );
-  });
-
-  test("keeps the format of 0.3.0 while maxLevel allows a downgrade", async () => {
-    const cluster = await Cluster.start(withFee(1), 1, { group: { ...QUICK, maxLevel: 3 } });
-    await (await cluster.connect(withFee(1))).pay(9);
-    const { entries } = await cluster.group(1)!.entries(1, 1 << 20);
-    expect(entries.map(({ payload }) => String(payload)).join()).not.toMatch(/checked|\{/u);
   });
 
   test("saves and restores a state of 1,200 levels, as 0.3.0 did", async () => {

@@ -111,10 +111,12 @@ describe("migrations", NEEDS_SQLITE, () => {
     const whole = readFileSync(fileWith("CREATE TABLE files AS SELECT zeroblob(9000)"));
     for (const bytes of [whole.subarray(0, 2000), whole.subarray(0, -100), "not a database"]) {
       writeFileSync(file, bytes);
-      expect(await errorOf(file)).toContain(`${file}); the file is truncated`);
+      expect(await errorOf(file)).toMatch(
+        /the file is truncated.*old\.db|old\.db\); the file is truncated/u,
+      );
     }
     writeFileSync(file, readFileSync(fileWith("CREATE TABLE t AS SELECT 'pear'")).subarray(0, -2));
-    const { errors } = await openSqlite("effects", [importDatabase(file)], undefined, 6);
+    const { errors } = await openSqlite("effects", [importDatabase(file)]);
     expect(String(errors[0]?.["err"])).toContain("the file is truncated");
     const directory = scratchDirectory();
     expect(await errorOf(directory)).toContain(`(importing ${directory})`);

@@ -1,6 +1,7 @@
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
+import { gunzipSync } from "node:zlib";
 import { restoreBackup, saveBackup } from "@dt/cluster";
 import { freePorts } from "@dt/raft/testing";
 import { seededIntegers } from "@dt/test-kit";
@@ -47,10 +48,10 @@ const DUMPS = [
   "SELECT rowid, quote(value) FROM log ORDER BY rowid",
 ];
 
-function randomSchema(pick: Pick, level: number): string {
+function randomSchema(pick: Pick): string {
   const action = () => pick("CASCADE", "SET NULL", "RESTRICT", "NO ACTION");
   const conflict = () => `ON CONFLICT ${pick("ABORT", "FAIL", "IGNORE", "REPLACE")}`;
-  const atLevel5 = (sql: string) => (level < 5 ? "" : pick("", sql));
+  const maybe = (sql: string) => pick("", sql);
   const trigger = (name: string) => `
     CREATE TRIGGER ${name} AFTER ${pick("INSERT", "UPDATE")} ON parents BEGIN ${pick(
       "INSERT INTO texts VALUES (new.a)",
@@ -61,8 +62,8 @@ function randomSchema(pick: Pick, level: number): string {
   return `
     CREATE TABLE parents (id INTEGER PRIMARY KEY, a ${pick("", "TEXT")} UNIQUE ${conflict()},
       b ${pick("", `NOT NULL ${conflict()} DEFAULT 0`, "CHECK (b <> 2)")}) ${pick("", "WITHOUT ROWID")};
-    CREATE TABLE children (parent REFERENCES parents ON DELETE ${action()} ON UPDATE ${action()} ${atLevel5("DEFERRABLE INITIALLY DEFERRED")});
-    CREATE TABLE log (id INTEGER PRIMARY KEY ${pick("", "AUTOINCREMENT")}, value); ${atLevel5("CREATE INDEX days ON log (date(value))")};
+    CREATE TABLE children (parent REFERENCES parents ON DELETE ${action()} ON UPDATE ${action()} ${maybe("DEFERRABLE INITIALLY DEFERRED")});
+    CREATE TABLE log (id INTEGER PRIMARY KEY ${pick("", "AUTOINCREMENT")}, value); ${maybe("CREATE INDEX days ON log (date(value))")};
     CREATE VIRTUAL TABLE texts USING fts5 (body ${pick("", ", prefix = 2", ", columnsize = 0")});
     CREATE VIRTUAL TABLE terms USING fts5vocab (texts, row);
     ${trigger("one")}; ${trigger("two")}`;
@@ -138,8 +139,32 @@ async function applyBatch(
   );
 }
 
-describe.each([4, 5])("a replay at level %i", NEEDS_SQLITE, (level) => {
-  const open = (schema: string) => openSqlite("effects", [schema], undefined, level);
+/** Random writes that a leader of 0.6.0 logged at feature level 4, with the rows that plain SQLite had after them. */
+const LEVEL_4 = JSON.parse(
+  String(
+    gunzipSync(readFileSync(new URL("../../test/golden/effects-level-4.json.gz", import.meta.url))),
+  ),
+) as { schema: string; opening: [number, string][]; log: string[]; rows: unknown }[];
+
+test.each(LEVEL_4)("log %# of level 4 replays as it ran", NEEDS_SQLITE, async (golden) => {
+  const service = defineService({
+    name: "test",
+    database: "sqlite",
+    migrations: [golden.schema],
+    methods: ({ write }) => ({ run: write(() => null) }),
+  });
+  const follower = await openReplica(service, undefined, 4);
+  golden.opening.forEach(([bizType, text]) => follower.apply(bizType, Buffer.from(text)));
+  const log = golden.log.map((text) => Buffer.from(text));
+  for (let count = 1; log.length > 0; count *= 2) {
+    await applyBatch(follower, log.splice(0, count));
+  }
+  const rows = follower.replica.backend.read((db) => DUMPS.map((sql) => (db as Database).all(sql)));
+  expect(rows).toEqual(golden.rows);
+});
+
+describe("a replay", NEEDS_SQLITE, () => {
+  const open = (schema: string) => openSqlite("effects", [schema]);
 
   test.each(Array.from({ length: RUNS }, (_, at) => FIRST_SEED + at))(
     "gives the results and the rows of plain SQLite, whatever the batches (seed %i)",
@@ -148,7 +173,7 @@ describe.each([4, 5])("a replay at level %i", NEEDS_SQLITE, (level) => {
       const pick: Pick = (...choices) => choices[below(choices.length)]!;
       const some = <T>(most: number, make: () => T) =>
         Array.from({ length: 1 + below(most) }, make);
-      const schema = randomSchema(pick, level);
+      const schema = randomSchema(pick);
       using plain = new (loadSqlite().DatabaseSync)(":memory:");
       plain.exec(`${schema}; CREATE TEMP TABLE start (id)`);
       // Any trigger changes when SQLite flushes a full-text index, and the last rowid after a failed insert.

@@ -1,4 +1,4 @@
-import type { AsyncStateMachine } from "@dt/raft";
+import { KNOWN_FEATURE_LEVEL, type AsyncStateMachine } from "@dt/raft";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import { commandOf } from "../src/definition/description.ts";
@@ -23,11 +23,11 @@ export const NOW = Date.UTC(2030, 0, 2, 3, 4, 5, 678);
 export const FORMATS = ["inputs of 0.3.0", "checked inputs", "effects"] as const;
 export type Format = (typeof FORMATS)[number];
 
-/** A replica to which a test applies entries, each as a batch. The default feature level is that of 0.4.0. */
+/** A replica to which a test applies entries, each as a batch. */
 export async function openReplica(
   service: ReplicatedService,
   directory = scratchDirectory(),
-  level = 4,
+  level = KNOWN_FEATURE_LEVEL,
 ) {
   const { errors, logger } = errorLog();
   const replica = new Replica(service, 0, directory, logger);
@@ -66,7 +66,7 @@ export async function openSqlite(
   format: Format,
   migrations: ReplicatedService["migrations"],
   directory = scratchDirectory(),
-  level = 4,
+  level = KNOWN_FEATURE_LEVEL,
 ) {
   let body: (db: Database) => unknown = () => null;
   const base = { name: "test", migrations: migrations as string[] };

@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { TypeScript } from "typedoc";
 
 /**
  * Maps the declaration file of each entry point of `dt` to the name that users import. A name that several modules export
@@ -14,10 +13,4 @@ export function entryPoints(root: string): Map<string, string> {
     types === undefined ? [] : [[join(root, types), join("dt", path)] as const],
   );
   return new Map(entries.toSorted((a, b) => Number(b[1] === "dt/rpc") - Number(a[1] === "dt/rpc")));
-}
-
-/** Hides the legacy exports from TypeDoc's compiler. A filter would see only the original declaration of an alias. */
-export function hideLegacyExports(): void {
-  const readFile = TypeScript.sys.readFile.bind(TypeScript.sys);
-  TypeScript.sys.readFile = (path) => readFile(path)?.replace('export * from "./legacy.ts";', "");
 }

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { TypeScript as ts } from "typedoc";
-import { entryPoints, hideLegacyExports } from "./entry-points.ts";
+import { entryPoints } from "./entry-points.ts";
 import { code, described, page, table } from "./markdown.ts";
 import { ROOT } from "./source.ts";
 
@@ -32,7 +32,6 @@ export function optionPages(): Record<string, string> {
   const modules = [...entryPoints(fileURLToPath(ROOT))].filter(
     ([, name]) => !SKIPPED_MODULE.test(name),
   );
-  hideLegacyExports();
   const files = modules.map(([file]) => file);
   const program = ts.createProgram(files, { strict: true, types: ["node"] });
   const checker = program.getTypeChecker();
@@ -138,7 +137,7 @@ function typeText(checker: ts.TypeChecker, option: ts.Symbol): string {
 }
 
 function isCurrent(symbol: ts.Symbol): boolean {
-  return symbol.getJsDocTags().every(({ name }) => name !== "internal" && name !== "deprecated");
+  return symbol.getJsDocTags().every(({ name }) => name !== "internal");
 }
 
 function fileOf(symbol: ts.Symbol): string {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Application, DeclarationReflection, ProjectReflection } from "typedoc";
-import { entryPoints, hideLegacyExports } from "../references/entry-points.ts";
+import { entryPoints } from "../references/entry-points.ts";
 
 /** Reads the type declarations of each entry point of `dt`, as a module with the name that users import. */
 export async function readApi(app: Application, root: string): Promise<ProjectReflection> {
@@ -10,7 +10,6 @@ export async function readApi(app: Application, root: string): Promise<ProjectRe
   app.options.setValue("displayBasePath", root);
   app.options.setCompilerOptions(files, { strict: true, types: ["node"] }, []);
 
-  hideLegacyExports();
   const project = await app.convert();
   if (project === undefined) {
     throw new Error("TypeDoc cannot read the type declarations; run npm run build");

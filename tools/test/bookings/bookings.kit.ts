@@ -10,7 +10,7 @@ import { until } from "@dt/test-kit";
 import { expect, onTestFinished } from "vitest";
 import { checkHistory } from "../../src/histories/check-history.ts";
 import type { Operation } from "../../src/histories/operation.ts";
-import { root } from "../guides/project.ts";
+import { root } from "../guides/sources.ts";
 import { stepsOf } from "../guides/steps.ts";
 import { untilPrinted } from "../start-server.kit.ts";
 

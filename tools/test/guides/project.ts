@@ -3,13 +3,11 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
+import { root } from "./sources.ts";
 import { missingLine, type Step } from "./steps.ts";
 import { Terminal } from "./terminal.ts";
-
-export const root = fileURLToPath(new URL("../../../../", import.meta.url));
 
 /** What the pages install, and where the checkout has it. installed-from-git.test.ts covers the real install. */
 const INSTALLED = new Map([
@@ -31,19 +29,6 @@ const SHIMS = {
 const TYPE_CHECK =
   "--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --target esnext --types node " +
   "--allowImportingTsExtensions --erasableSyntaxOnly --verbatimModuleSyntax";
-
-/** Reads a page. `<!-- follow page.md#heading -->` stands for a section that the page sends its reader to, and is replaced by it. */
-export function readGuide(page: string): string {
-  return fs
-    .readFileSync(join(root, page), "utf8")
-    .replaceAll(/<!-- follow (\S+)#(\S+) -->/gu, (comment, path: string, heading: string) => {
-      const section = readGuide(join(dirname(page), path))
-        .split(/^## /mu)
-        .find((text) => text.toLowerCase().replaceAll(" ", "-").startsWith(`${heading}\n`));
-      assert.ok(section !== undefined, `${page}: ${comment} names no section`);
-      return section;
-    });
-}
 
 /** Takes the steps in an empty project that has dt installed. */
 export async function follow(steps: readonly Step[]): Promise<void> {

@@ -7,7 +7,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Member } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { createProject, readGuide } from "../guides/project.ts";
+import { createProject } from "../guides/project.ts";
+import { CURRENT } from "../guides/sources.ts";
+import { readGuide } from "../guides/walkthroughs.ts";
 import { stepsOf } from "../guides/steps.ts";
 
 const HOST = "127.0.0.1";
@@ -33,7 +35,7 @@ export class LedgerCluster {
     const ports = await freePorts(IDS.length * (IDS.length + 1));
     this.#ports = ports.splice(0, IDS.length);
     createProject(this.#project, this.#scratch);
-    for (const step of stepsOf(readGuide("docs/guides/raft-database.md"))) {
+    for (const step of stepsOf(readGuide(CURRENT, "docs/guides/raft-database.md"))) {
       if (step.kind === "save") {
         writeFileSync(join(this.#project, step.file), step.text);
       }

@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { freePorts } from "@dt/raft/testing";
@@ -42,10 +41,7 @@ export async function startServers(
 async function serversOf(commit: string, options: LoadOptions): Promise<Partial<ClusterOptions>> {
   const modules = join((await buildOther(commit)).program, "../../../server/dist/src");
   const prepare = pathToFileURL(join(modules, "prepare-process.js"));
-  // The first release does not have this module.
-  const flags = existsSync(prepare)
-    ? ((await import(prepare.href)) as typeof Prepare).serverNodeFlags()
-    : [];
+  const flags = ((await import(prepare.href)) as typeof Prepare).serverNodeFlags();
   return { program: join(modules, "main.js"), nodeFlags: [...flags, ...options.nodeFlags] };
 }
 

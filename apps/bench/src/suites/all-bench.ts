@@ -3,15 +3,7 @@ import { describeEnvironment, type Environment } from "../harness/environment.ts
 import { median } from "../harness/statistics.ts";
 import { buildOther, type OtherBuild } from "./other-build.ts";
 import { alignRows, grouped, type OutputFormat, type Figures } from "../harness/report.ts";
-import {
-  NO_JOIN_PUTS,
-  LEASE_READS,
-  forEachWorkload,
-  knowsOption,
-  measure,
-  withTiming,
-  type Measured,
-} from "./standard-workloads.ts";
+import { forEachWorkload, measure, withTiming, type Measured } from "./standard-workloads.ts";
 import { saveMedianRun } from "./record.ts";
 import { runRounds, type WarmUp } from "../harness/rounds.ts";
 
@@ -76,17 +68,9 @@ async function runAll({
   const benches: Record<string, Bench> = {};
   const ratios: Record<string, number> = {};
   await forEachWorkload(only, async (name, args) => {
-    const isAlike = warmUp === undefined || other === null || (await canWarmUp(other, args));
-    if (!isAlike) {
-      printProgress(`${name}: the other build has no --warm-up here, so both use the default`);
-    }
-    const command = withTiming(args, { seconds, warmUp: isAlike ? warmUp : undefined });
+    const command = withTiming(args, { seconds, warmUp });
     const own = { program, command };
-    const sides = await measureInTurn(
-      own,
-      other === null ? null : await sideOf(other, own),
-      rounds,
-    );
+    const sides = await measureInTurn(own, other === null ? null : sideOf(other, own), rounds);
     if (out !== undefined) {
       saveMedianRun(out, name, command, sides.ours);
     }
@@ -102,43 +86,17 @@ async function runAll({
   return { against: other?.commit ?? null, ratios, benches, rounds, seconds, environment };
 }
 
-async function canWarmUp({ program }: OtherBuild, args: string): Promise<boolean> {
-  const [workload = ""] = args.split(" ");
-  return workload === "load" || knowsOption(program, workload, "--warm-up");
-}
-
 /** The program and command of one build. */
 interface Side {
   readonly program: string;
   readonly command: string;
 }
 
-/** `dt bench load` always uses this build's clients. The first release lacks the queue and most of what those loads need. */
-async function sideOf({ program, commit }: OtherBuild, own: Side): Promise<Side | null> {
-  if (own.command.startsWith("load ")) {
-    const hasQueue = await knowsOption(program, "mq", "--replicas");
-    return hasQueue ? { ...own, command: `${own.command} --servers ${commit}` } : null;
-  }
-  const command = await commandFor(program, own.command);
-  return command === null ? null : { program, command };
-}
-
-/**
- * Returns the equivalent command for another build, or null if there is none. The first release has
- * no `--lease-reads`, because it always uses lease reads with several nodes.
- */
-async function commandFor(program: string, command: string): Promise<string | null> {
-  if (command.startsWith("mq ") && !(await knowsOption(program, "mq", "--replicas"))) {
-    return null;
-  }
-  if (command.includes(NO_JOIN_PUTS) && !(await knowsOption(program, "kv", NO_JOIN_PUTS))) {
-    return command.replace(` ${NO_JOIN_PUTS}`, "");
-  }
-  const isReadOfMany = command.includes("--op get") && !command.includes("--nodes 1");
-  if (!isReadOfMany || (await knowsOption(program, "kv", LEASE_READS))) {
-    return command;
-  }
-  return command.includes(LEASE_READS) ? command.replace(` ${LEASE_READS}`, "") : null;
+/** `dt bench load` always uses this build's clients. */
+function sideOf({ program, commit }: OtherBuild, own: Side): Side {
+  return own.command.startsWith("load ")
+    ? { ...own, command: `${own.command} --servers ${commit}` }
+    : { ...own, program };
 }
 
 /** Alternates which build runs first, because the machine's speed may drift. */

@@ -7,9 +7,9 @@ import type { Timed } from "../harness/rounds.ts";
 
 const runFile = promisify(execFile);
 
-export const LEASE_READS = "--lease-reads";
+const LEASE_READS = "--lease-reads";
 /** A build without this flag always sends each put as a separate request. */
-export const NO_JOIN_PUTS = "--no-join-puts";
+const NO_JOIN_PUTS = "--no-join-puts";
 
 /** The standard workloads, each with its name and its arguments to `dt bench`. */
 const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
@@ -89,14 +89,4 @@ export async function forEachWorkload(
       printProgress(`${name}: skipped: ${stderr.trim()}`);
     }
   }
-}
-
-/** Whether `dt bench <bench>` of the build that `program` belongs to has this option. */
-export async function knowsOption(
-  program: string,
-  bench: string,
-  option: string,
-): Promise<boolean> {
-  const { stdout } = await runFile(process.execPath, [program, "bench", bench, "--help"]);
-  return stdout.includes(option);
 }

@@ -52,7 +52,7 @@ export function turnsCommand(): Workload {
     .count("--nodes <n>", "number of server processes per build", 1)
     .count("--in-flight <n>", "number of operations in flight", 2000)
     .count("--value-size <bytes>", "value size in bytes", 256)
-    .option("--lease-reads", "use lease reads, which the first release always does", false)
+    .option("--lease-reads", "use lease reads", false)
     .count("--turns <n>", "number of turns per build", 100)
     .count("--turn-ms <ms>", "duration of a turn", 250)
     .dir()

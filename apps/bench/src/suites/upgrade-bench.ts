@@ -15,7 +15,7 @@ import { WriteLedger } from "../kv/write-ledger.ts";
 import { printProgress, Workload } from "../harness/workload.ts";
 import { buildOther } from "./other-build.ts";
 import { createScratch } from "../harness/scratch.ts";
-import { pause, poll } from "../harness/wait.ts";
+import { pause } from "../harness/wait.ts";
 import { figuresOf, type CheckedReport } from "../harness/report.ts";
 import { warmUpMs, type WarmUp } from "../harness/rounds.ts";
 
@@ -40,7 +40,6 @@ const STOP_MS = 20_000;
 /** How long the mixed-version cluster runs after each step. */
 const MIXED_MS = 2000;
 const SETTLE_MS = 60_000;
-const RETRY_MS = 100;
 const WARM_UP_MS = 1000;
 const run = promisify(execFile);
 
@@ -103,7 +102,6 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Check
       await callAsBefore("at the end");
     },
   });
-  await waitForTransactions(target.kv);
   for (const { load, ledger } of loads) {
     problems.push(...(await load.verify(ledger)));
   }
@@ -142,19 +140,11 @@ async function treesOf(target: KvTarget, cluster: Cluster, count: number): Promi
   const trees = added.map(
     ({ groupId }) => new KvClient(target.raft, { groupId, timeoutMs: SETTLE_MS }),
   );
-  await Promise.all(trees.map(waitForTransactions));
   return [target.kv, ...trees];
 }
 
 export function useBuild({ configFile }: ClusterNode, main: string): void {
   writeFileSync(join(dirname(configFile), BUILD_FILE), main);
-}
-
-/** New features, such as transactions, are enabled once every node supports them. */
-async function waitForTransactions(kv: KvClient): Promise<void> {
-  await poll(SETTLE_MS, RETRY_MS, () =>
-    kv.txn({ success: [{ op: "get", key: "earlier" }] }).catch((error: Error) => error),
-  );
 }
 
 export function upgradeCommand(): Workload {
@@ -165,7 +155,7 @@ export function upgradeCommand(): Workload {
     .requiredOption("--from <commit>", "commit to upgrade from; it is built first")
     .count("--nodes <n>", "number of server processes", 3)
     .count("--keys <n>", "number of distinct keys", 20_000)
-    .count("--groups <n>", "number of groups that share the load; bdf1e77 supports only one", 1)
+    .count("--groups <n>", "number of groups that share the load", 1)
     .count("--in-flight <n>", "number of writes in flight", 200)
     .valueSize()
     .dir()

@@ -33,6 +33,7 @@ import { readLevel3, ROUNDS } from "./level-3.ts";
 import { readLevel4 } from "./level-4.ts";
 import { readLevel5 } from "./level-5.ts";
 import { readLevel6 } from "./level-6.ts";
+import { LOW_LEVELS, readLowLevel } from "./low-levels.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
 
@@ -263,6 +264,16 @@ describe("feature level 6 of 0.6.0", () => {
     onTestFinished(() => reader.close());
     expect(await reader.next()).toMatchObject({ metadata: { text: "one" } });
   });
+});
+
+test.each(LOW_LEVELS)("a node that maxLevel held at %i opens, and its jobs run", async (level) => {
+  const stored = join(RELEASED, "0.6.0", `max-level-${level}`);
+  const cluster = await startPacked(`${stored}.gz`);
+  expect(await readLowLevel(cluster)).toEqual(JSON.parse(readFileSync(`${stored}.json`, "utf8")));
+  await using mq = await connect(cluster.endpoints, { timeoutMs: 60_000 });
+  const queue = mq.topic<string>("jobs").queue("mail");
+  await Promise.all([0, 1].map((offset) => queue.runNow({ partition: 0, offset })));
+  expect((await runJobs(queue, 2)).toSorted()).toEqual(["delayed", "postponed"]);
 });
 
 describe("the bundles of a21dfb20", () => {

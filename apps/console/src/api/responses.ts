@@ -264,13 +264,12 @@ export interface WorkQueue {
   readonly left: number;
   /** Messages that are being processed or are delayed. */
   readonly open: number;
-  /** The following are missing while a node of an earlier version leads a partition. */
-  readonly delayed?: number;
-  readonly running?: number;
-  readonly retrying?: number;
-  readonly oldestDueAgeMs?: number;
-  readonly retries?: number;
-  readonly deadLetters?: number;
+  readonly delayed: number;
+  readonly running: number;
+  readonly retrying: number;
+  readonly oldestDueAgeMs: number;
+  readonly retries: number;
+  readonly deadLetters: number;
 }
 
 /** The work queues and stored schedules of the topics that match a search. */

@@ -51,7 +51,7 @@ export class AclAge {
 
   #update(nowMs: number): void {
     this.#completeMs = Math.max(this.#completeMs, nowMs - this.#group.freshness().ageMs);
-    // Heartbeats that are rare, or that come from an earlier version, prove too little.
+    // Rare heartbeats prove too little.
     if (nowMs - this.#completeMs <= MAX_AGE_MS / 2) {
       return;
     }

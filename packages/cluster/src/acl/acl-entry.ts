@@ -51,10 +51,7 @@ const GRANT = z.object({
   groupId: z.int().min(0).max(0xffff_ffff).default(CONFIG_GROUP_ID),
 });
 
-/**
- * Earlier versions discard a role that has an unknown permission, so `create` is stored as `write` with a flag. They ignore
- * the flag, and drop it when they change the role.
- */
+/** The permission `create` is stored as `write` with a flag. */
 const STORED_GRANT = GRANT.extend({ mayCreate: z.boolean().optional() }).transform(
   ({ mayCreate, ...grant }) =>
     mayCreate === true ? { ...grant, right: "create" as const } : grant,
@@ -75,7 +72,7 @@ const BYTE_GRANT = z.object({
     .max(0xffff_ffff),
 });
 
-/** Unknown fields are preserved, so 0.5.0 and earlier keep `byteGrants`, although they do not apply them. */
+/** Unknown fields are preserved. */
 const ROLE = z.looseObject({
   grants: z.array(STORED_GRANT),
   byteGrants: z.array(BYTE_GRANT).optional(),

@@ -1,8 +1,6 @@
-import { ADMIN_TIMEOUT_MS } from "../metadata/group-admin.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { validEntry, wantedGroups } from "../metadata/valid-groups.ts";
 import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
-import { whenSupported } from "../metadata/when-supported.ts";
 import { placeTogether } from "../placement/placement.ts";
 import { Spread } from "../placement/spread.ts";
 import type { ClusterAdmin } from "./cluster-admin.ts";
@@ -25,7 +23,7 @@ export async function addPlacedGroups(
   size: number,
   siblings: readonly number[] = [],
 ): Promise<number[]> {
-  const topology = await whenSupported(ADMIN_TIMEOUT_MS, () => cluster.groups.topology());
+  const topology = await cluster.groups.topology();
   const added = await cluster.groups.addPlanned((listed, reachable, voters, awaited) => {
     const existing = wantedGroups(listed).map(({ groupId, entry }) => ({
       groupId,

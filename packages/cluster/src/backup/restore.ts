@@ -85,7 +85,7 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
     members.map((member) => member.nodeId),
     new Set(scan.others.map((group) => group.saved.newest.head.groupId)),
   );
-  // Version 0.5.0 restores a flat store differently, so it must reject the history id.
+  // Nodes that restore the same backup must derive the same history id, also with 0.6.0.
   const flat = [...placed.values()].filter(({ kind }) => kind === FLAT_KIND);
   const restored = {
     digest: scan.digest,

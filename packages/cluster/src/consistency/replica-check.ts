@@ -205,7 +205,7 @@ async function compareDigest(
     }
     return response.digest === digest ? "equal" : "different";
   } catch {
-    // The node is down, hangs, or runs an earlier version.
+    // The node is down or hangs.
     return "silent";
   }
 }

@@ -8,7 +8,7 @@ import {
   writeText,
 } from "@dt/raft-log-file/internal";
 import * as z from "zod";
-import { checkGroupEntry } from "../metadata/group-entry.ts";
+import { checkStoredEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import type { GroupRecord } from "./next-step.ts";
 
@@ -108,7 +108,7 @@ export class GroupRecords {
 function parse(groupId: number, text: string): GroupRecord | null {
   try {
     const { entry, ...record } = RECORD.parse(JSON.parse(text));
-    return { ...record, entry: checkGroupEntry(groupId, entry) };
+    return { ...record, entry: checkStoredEntry(groupId, entry) };
   } catch {
     return null;
   }

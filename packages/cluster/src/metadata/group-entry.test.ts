@@ -1,4 +1,3 @@
-import { resolveGroupOptions } from "@dt/raft";
 import { describe, expect, it } from "vitest";
 import { ServerError } from "../errors.ts";
 import { checkGroupEntry, decodeGroupEntry, encodeGroupEntry, groupIdOf } from "./group-entry.ts";
@@ -21,12 +20,13 @@ describe("a group entry", () => {
     expect(decodeGroupEntry(2, Buffer.from(text))).toEqual(later);
   });
 
-  it("stores fastFailover, which 0.4.0 rejects, only if it is off", () => {
-    const stored = (options: object): unknown =>
-      JSON.parse(encodeGroupEntry(2, checkGroupEntry(2, { ...ENTRY, options }))).options;
-    const resolved = resolveGroupOptions();
-    expect(stored(resolved)).toEqual({ ...resolved, fastFailover: undefined });
-    expect(stored({ fastFailover: false })).toEqual({ fastFailover: false });
+  it("opens with a stored maxLevel below 6, which a new entry cannot have", () => {
+    const old = { ...ENTRY, options: { heartbeatMs: 100, maxLevel: 4 } };
+    expect(decodeGroupEntry(2, Buffer.from(JSON.stringify(old)))).toEqual({
+      ...ENTRY,
+      options: { heartbeatMs: 100, maxLevel: 6 },
+    });
+    expect(problemsOf(2, old)).toContain("remove the option");
   });
 
   it("is rejected with a list of all its problems", () => {

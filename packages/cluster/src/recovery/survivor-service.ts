@@ -40,8 +40,7 @@ export interface SurvivingReplica {
   readonly heardCommitIndex: number;
   readonly leaderId: number;
   readonly level: number;
-  /** Absent up to 0.5.0. */
-  readonly witnessFault?: string;
+  readonly witnessFault: string;
   readonly configuration: Configuration;
 }
 

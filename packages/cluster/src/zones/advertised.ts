@@ -8,7 +8,6 @@ export type Advertised = Readonly<Record<string, Pick<Member, "host" | "port"> |
 const ADDRESS = z.object({ host: z.string(), port: z.int() });
 const ENTRY = ADDRESS.extend({ ports: z.record(z.string(), ADDRESS) });
 
-/** The addresses are not in the node's entry, because a leader of an earlier version would rewrite that without them. */
 export function advertisedKey(nodeId: number): string {
   return `advertised/node-${nodeId}`;
 }

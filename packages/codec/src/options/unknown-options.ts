@@ -15,7 +15,7 @@ export function warnOnce(message: string, type: string): void {
 export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
 
 /**
- * Warns of each option that `subject` ignores. Rejecting it would break released programs. The fields of a class instance, such as
+ * Warns of each option that `subject` ignores. The fields of a class instance, such as
  * a context that is passed for its `signal`, are not options.
  */
 export function warnOfUnknown<Options extends object>(

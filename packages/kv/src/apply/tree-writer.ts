@@ -99,7 +99,7 @@ export class TreeWriter {
 
   /** Prefetches the keys of the put at `entries` and of the puts directly after it. Returns their number. */
   prefetchPuts(entries: EntryCursor): number {
-    // The cursor may come from the application or from an older version of @dt/raft.
+    // The cursor may come from the application.
     if (this.tree.nodeCount < PREFETCH_MIN_NODES || typeof entries.lookAhead !== "function") {
       return PREFETCH_KEYS;
     }

@@ -33,7 +33,7 @@ export interface KvServerOptions {
   readonly hasSpace?: (() => boolean) | null;
   /**
    * Lets busy clients send many puts in one `KvCommand.joinedPuts` request, which becomes one
-   * `EntryKind.batchPut` entry. Default false, because an `authorize` hook or interceptor that
+   * log entry. Default false, because an `authorize` hook or interceptor that
    * matches `KvCommand.put` must handle the new command first.
    */
   readonly joinPuts?: boolean;

@@ -15,7 +15,7 @@ import { readUint64, writeUint64 } from "@dt/codec";
  */
 export const RECORD_HEAD_BYTES = 40;
 
-/** Maximum value size in bytes, 1.5 MiB. Below feature level 1, the limit is 1 MiB. */
+/** Maximum value size in bytes, 1.5 MiB. */
 export const MAX_VALUE_BYTES: number = 3 << 19;
 export const FIRST_MAX_VALUE_BYTES: number = 1 << 20;
 

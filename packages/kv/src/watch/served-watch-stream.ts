@@ -73,7 +73,7 @@ export class ServedWatches implements WatchSubscriber {
       onWanted: (watched) => hub.want(watched, this),
       onUnwanted: (watched) => hub.unwant(watched, this),
       onLate: () => hub.late(this),
-      // Below feature level 1, there is no history.
+      // A replica has no history until it has applied the first level entry.
       onLost: (watch) =>
         this.#rejectRequest(
           watch,

@@ -3,7 +3,6 @@ import { ByteWriter, crc32c, utf8Length, writeUtf8 } from "@dt/codec";
 import { MqError } from "../errors.ts";
 import { rejectionReason } from "../rejection.ts";
 import type { BatchCodec } from "./compression.ts";
-import { latestDueMs } from "./job-headers.ts";
 import { BATCH_HEADER_BYTES, BatchField, MAGIC, MAX_UNPACKED_BYTES, writeInt64 } from "./layout.ts";
 
 /** Bytes, or a string that is encoded as UTF-8. */
@@ -52,10 +51,6 @@ export class BatchWriter {
   /** The uncompressed size of the batch. */
   get byteLength(): number {
     return this.#out.pos;
-  }
-
-  get hasDelayedJob(): boolean {
-    return latestDueMs(this.#out.buf, 0, this.#out.pos, Date.now()) > 0;
   }
 
   reset(): void {

@@ -11,7 +11,7 @@ export interface PartitionSummary {
   readonly bytes: number;
   /** The approximate number of messages. Present only if compaction has left gaps in the offsets. */
   readonly messages?: number;
-  /** The disk space of the leader's replica, including its snapshots. Present only on request, from leaders after 0.4.0. */
+  /** The disk space of the leader's replica, including its snapshots. Present only on request. */
   readonly diskBytes?: number;
 }
 

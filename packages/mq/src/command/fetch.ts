@@ -69,7 +69,7 @@ export interface FetchReply {
  */
 const MAX_RESPONSE_BYTES = 4 << 20;
 const MAX_WAIT_MS = 60_000;
-/** Added to the size limit for `replica`. Earlier versions read it as a large limit. */
+/** Added to the size limit for `replica`. */
 const REPLICA_FLAG = 2 ** 31;
 const HEAD_BYTES = 8;
 const WANTED_BYTES = 12;

@@ -20,7 +20,7 @@ export interface Produced {
   readonly historyTerm: number;
 }
 
-/** As the leader epoch of a produced batch, it asks for the history term. Earlier versions ignore that field. */
+/** As the leader epoch of a produced batch, it asks for the history term. */
 const WANTS_HISTORY = -0x6474_6874;
 
 /** Writes a batch whose response `decodeProduced` reads. */

@@ -37,7 +37,7 @@ export type GroupChange =
       readonly kind: "deleteOffsets";
       readonly group: string;
       readonly partitions: readonly PartitionName[];
-      /** Deletes each offset only if it still belongs to this raft group. Requires `EXPIRY_LEVEL`. */
+      /** Deletes each offset only if it still belongs to this raft group. Requires feature level 5. */
       readonly groupIds?: readonly number[];
     }
   | { readonly kind: "classic"; readonly group: string; readonly classic: ClassicGeneration }

@@ -12,7 +12,7 @@ import type { GroupMember, GroupPosition } from "./consumer-group.ts";
 export interface JoinRequest {
   readonly group: string;
   readonly member: GroupMember;
-  /** The member was evicted, so it must not replace a newer holder of its instance id. Earlier versions ignore it. */
+  /** The member was evicted, so it must not replace a newer holder of its instance id. */
   readonly isRejoin?: boolean;
 }
 
@@ -43,7 +43,7 @@ export interface CommitReply {
 export interface DescribeRequest {
   /** Empty to describe all groups. */
   readonly group: string;
-  /** Limits the description of one group to the offsets of these partitions. Earlier versions ignore it. */
+  /** Limits the description of one group to the offsets of these partitions. */
   readonly partitions?: readonly PartitionName[] | undefined;
 }
 

@@ -13,7 +13,7 @@ const NOTE_KINDS = [
   "cancel",
   "finished",
 ] as const;
-/** The number of kinds at `CONTROL_LEVEL`. The others require `JOB_HISTORY_LEVEL`, and store no floor. */
+/** The number of kinds at feature level 3. The others require feature level 4, and store no floor. */
 const FIRST_KINDS = 4;
 export type NoteKind = (typeof NOTE_KINDS)[number];
 
@@ -34,7 +34,7 @@ export interface NoteChange extends JobNote {
   readonly offset: number;
 }
 
-/** The part of a change that requires `CONTROL_LEVEL`. */
+/** The part of a change that requires feature level 3. */
 export interface ControlChange {
   /** The leader's time, which expires notes. It is 0 in a snapshot. */
   readonly nowMs: number;

@@ -5,7 +5,7 @@ import { applyChange, newQueue, type WorkQueue } from "./work-queues.ts";
 
 /**
  * Writes each queue as one change that creates it. No stored queue has version 0, so that version announces the real one
- * and an extension. Below feature level 2 no queue is extended, and earlier versions can read the result.
+ * and an extension. Below feature level 2 no queue is extended.
  */
 export function writeQueues(out: ByteWriter, queues: ReadonlyMap<string, WorkQueue>): void {
   out.varint(queues.size);

@@ -6,10 +6,10 @@ import type { OffsetIndexEntry } from "./offset-index.ts";
  * It changes no replicated state, so it needs no feature level.
  */
 export const STEP_TRIM_BYTES = 9;
-/** At this size, the index entry of the first retained batch follows. It requires `EXPIRY_LEVEL`. */
+/** At this size, the index entry of the first retained batch follows. It requires feature level 5. */
 export const INDEXED_TRIM_BYTES = 40;
 
-/** At this size, the offset for `withUncommitted` follows. It requires `UNCOMMITTED_TAIL_LEVEL`. */
+/** At this size, the offset for `withUncommitted` follows. It requires feature level 6. */
 export const UNCOMMITTED_TRIM_BYTES = 16;
 
 const FIELDS = ["offset", "index", "bytes", "stampMs"] as const;

@@ -18,7 +18,7 @@ export interface OpenJob {
   readonly isPostponed?: boolean;
 }
 
-/** The part of a change that requires `EXTENSION_LEVEL`. */
+/** The part of a change that requires feature level 2. */
 interface WorkExtension {
   /** False until the first take, which sets the tags. */
   readonly hasWorker: boolean;

@@ -19,7 +19,7 @@ const SEARCH_BYTES = 256 << 10;
 export class QuietExpiry {
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
-  /** Where the last search ended. Below `EXPIRY_LEVEL`, the index does not record it. */
+  /** Where the last search ended. */
   #found: OffsetIndexEntry | null = null;
   /** The first entry of the segment that was checked last. */
   #segment = { index: 0, stampMs: 0 };

@@ -1,4 +1,3 @@
-import { UNCOMMITTED_TAIL_LEVEL } from "@dt/raft/internal";
 import { recordCount } from "../batch/layout.ts";
 import { EntryKind } from "../command/numbers.ts";
 import { withUncommitted } from "../history.ts";
@@ -9,8 +8,8 @@ import type { PartitionGroup } from "./partition-group.ts";
 const READ_BYTES = 1 << 20;
 
 /** Whether this leader has started a new history, and must call `recordUncommittedTail` before it serves requests. */
-export function hasUncommittedTail(group: PartitionGroup, state: PartitionState): boolean {
-  return state.tailAfterIndex > 0 && (group.status().level ?? 0) >= UNCOMMITTED_TAIL_LEVEL;
+export function hasUncommittedTail(state: PartitionState): boolean {
+  return state.tailAfterIndex > 0;
 }
 
 /** Replicates the offset of the first message whose commit the leader did not know of. Rejects like `entries` and `propose`. */

@@ -42,7 +42,7 @@ export function checkTopicEntry(name: string, value: unknown): TopicEntry {
   if (entry === null) {
     throw new MqError({ code: "DT_MQ_TOPIC_INVALID", topic: name, problems });
   }
-  // Earlier versions reject an entry with settings that they do not know.
+  // A stored entry omits the compaction settings that have their default.
   for (const [setting, byDefault] of Object.entries(COMPACTION_DEFAULTS)) {
     if (entry.options[setting] === byDefault) {
       delete entry.options[setting];

@@ -46,7 +46,7 @@ export interface CoreOptions {
   readonly tailBytes: number;
   /**
    * The highest feature level that this member allows its group to reach. Defaults to the highest
-   * level that this version supports, or to 0 for a `RaftCore` that is driven directly.
+   * level that this version supports. The minimum is 6.
    */
   readonly maxLevel?: number;
 }

@@ -58,7 +58,7 @@ export class ReplicaInspector {
     return this.#divergedIndex || (this.#parts.config.stateMachine.outvotedIndex ?? 0);
   }
 
-  /** Resolves with the response of each member, or null for one that is unavailable or runs an earlier version of dt. */
+  /** Resolves with the response of each member, or null for one that is unavailable. */
   async askAll(
     question: Question,
     isAsked: (id: NodeId) => boolean = () => true,

@@ -52,8 +52,8 @@ export interface ServedGroup<R> extends GroupHooks {
    */
   readonly firstLeader?: NodeId | undefined;
   /**
-   * Lets a new group work at a feature level from its first entry. Members that do not respond to the first election are assumed
-   * to support this level; one that does not is rejected with DT_RAFT_LEVEL when it connects. By default a group begins at level 0,
+   * Lets a new group work at a feature level above 6 from its first entry. Members that do not respond to the first election are assumed
+   * to support this level; one that does not is rejected with DT_RAFT_LEVEL when it connects. By default a group begins at level 6,
    * and its level rises when all members have responded.
    */
   readonly assumedLevel?: number | undefined;

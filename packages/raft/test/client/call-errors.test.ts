@@ -66,10 +66,10 @@ describe("the error of a call", () => {
   });
 });
 
-test.each(["onResponse", "onAnswer"])("%s receives the node that responded", async (name) => {
+test("onResponse receives the node that responded", async () => {
   const { client } = await fixture();
   const nodeIds: number[] = [];
-  const options = { [name]: ({ nodeId }: Responder) => void nodeIds.push(nodeId) };
+  const options = { onResponse: ({ nodeId }: Responder) => void nodeIds.push(nodeId) };
   await client.call(WRITE, 1, encodeNothing, null, decodeNumber, options);
   expect(nodeIds).toEqual([1]);
 });

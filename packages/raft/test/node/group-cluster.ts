@@ -340,7 +340,12 @@ export class GroupCluster {
   async #open(node: Node): Promise<void> {
     node.starts++;
     node.machine = this.makeMachine();
-    const sleeping = this.quiescent.get(node.id);
+    const quiescentGroups = this.quiescent.get(node.id);
+    const { maxLevel = DEFAULT_GROUP_OPTIONS.maxLevel, ...options } = {
+      leaseReads: true,
+      ...this.#options,
+      ...this.optionsOf.get(node.id),
+    };
     const opening = RaftGroup.open<number>(
       {
         groupId: 1,
@@ -352,13 +357,7 @@ export class GroupCluster {
         witness: this.witness,
         assumedLevel: this.assumedLevel,
         storeRun: { storeId: node.storeId, starts: node.starts },
-        options: resolveGroupOptions({
-          ...DEFAULT_GROUP_OPTIONS,
-          leaseReads: true,
-          maxLevel: 0,
-          ...this.#options,
-          ...this.optionsOf.get(node.id),
-        }),
+        options: { ...resolveGroupOptions(options), maxLevel },
         seed: 1000 + node.id,
         ...this.hooksOf.get(node.id),
       },
@@ -371,7 +370,9 @@ export class GroupCluster {
         drawSecret: () => (BigInt(this.#secrets.bits()) << 32n) | BigInt(this.#secrets.bits()),
         snapshotSlots: this.slots,
         memory: this.memory,
-        ...(sleeping === undefined ? {} : { sleeping }),
+        ...(quiescentGroups === undefined ? {} : { quiescentGroups }),
+        // A test that sets `maxLevel` checks how the level rises from 0.
+        minLevel: this.#options.maxLevel === undefined ? undefined : 0,
       },
     );
     let isOpen = false;

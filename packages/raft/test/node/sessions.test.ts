@@ -128,8 +128,9 @@ describe("a call in a session", () => {
     await end(cluster, cluster.call(group, id(session, 1), "kept"));
     // Advance the leader's clock, which sets the log's timestamps, by an hour.
     for (let minute = 0; minute < 61; minute++) {
-      await cluster.run(200);
-      cluster.clock.advance(60_000 - 200);
+      // Sessions age only by the steps between entries.
+      await open(cluster, (await cluster.leader()).group);
+      cluster.clock.advance(60_000);
     }
     const again = await cluster.leader();
     const late = cluster.call(again.group, id(session, 1), "kept");

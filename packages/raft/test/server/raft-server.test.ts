@@ -10,6 +10,9 @@ import {
 } from "../../src/transport/wire/commands.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 import { MEMBER_ROLE } from "../../src/transport/handshake/membership-check.ts";
+import { BUILD_CAPABILITIES } from "../../src/transport/handshake/peer-features.ts";
+
+const AS_MEMBER = { capabilities: () => BUILD_CAPABILITIES };
 
 class TestServer extends RaftServer {
   override [Symbol.asyncDispose](): Promise<void> {
@@ -51,7 +54,7 @@ describe("raft server", () => {
     const server = new RaftServer({ clusterId: "mine", nodeId: 1, members });
     await server.listen();
     const rejectionOf = async (identity: { clusterId: string; role: string; nodeId: number }) => {
-      const client = new RpcClient({ address: { host: "127.0.0.1", port }, identity });
+      const client = new RpcClient({ address: { host: "127.0.0.1", port }, identity }, AS_MEMBER);
       try {
         await client.connect();
         return null;
@@ -119,7 +122,10 @@ describe("raft server", () => {
     await using server = new RaftServer({ clusterId: "mine", nodeId: 1, members, isMember });
     await server.listen();
     const identity = { clusterId: "mine", role: MEMBER_ROLE, nodeId: 2 };
-    await using client = new RpcClient({ address: { host: "127.0.0.1", port }, identity });
+    await using client = new RpcClient(
+      { address: { host: "127.0.0.1", port }, identity },
+      AS_MEMBER,
+    );
     await assert.rejects(client.connect(), { remoteCode: "DT_RAFT_MEMBER_IDENTITY" });
   });
 
@@ -142,7 +148,7 @@ describe("raft server", () => {
     const rejectionOf = async (token: string, role: string) => {
       const auth = tokenCredentials(token, { allowPlaintext: true });
       const identity = { clusterId: "mine", role, nodeId: role === "" ? 0 : 2 };
-      const client = new RpcClient({ address: { host, port }, identity, auth });
+      const client = new RpcClient({ address: { host, port }, identity, auth }, AS_MEMBER);
       const code = await client.connect().then(
         () => null,
         (error: unknown) => (error instanceof RpcError ? error.remoteCode : String(error)),

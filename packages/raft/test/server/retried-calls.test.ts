@@ -12,7 +12,6 @@ import {
 } from "../../src/index.ts";
 import { startServers } from "./server.kit.ts";
 
-const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 const Items = jsonService("Items", { add: unary<string, number>() });
 
 function createItems(allowChangedRetries = false) {
@@ -70,31 +69,22 @@ test.for([false, true])(
   },
 );
 
-test.for([
-  [undefined, ["a", "b"], ["a", "b", "a", "b"], 1],
-  [true, ["a"], ["a"], 0],
-] as const)(
-  "inside wrapHandler, with sessionsInWrapHandler %s, a retry of proposals %j leaves %j",
-  async ([sessionsInWrapHandler, proposed, state, warningCount]) => {
-    const interceptors = [{ wrapHandler: (_request: unknown, next: () => void) => next() }];
-    const warnings: string[] = [];
-    const logger = { ...SILENT, warn: (_: unknown, text: string) => void warnings.push(text) };
-    const started = await startServers(1, null, {}, { interceptors, logger });
-    const items = Object.assign(createItems(), { sessionsInWrapHandler });
-    const propose = (item: string) =>
-      new Promise((succeed, fail) => {
-        const payload = Buffer.from(JSON.stringify([item]));
-        started.servers[0]!.group(1)!.propose(0, payload, 0, payload.length, { succeed, fail });
-      });
-    const remote = await serve(started, items, async () => {
-      await Promise.all(proposed.map(propose));
-      return 1;
+test("inside wrapHandler, a retried proposal is applied once", async () => {
+  const interceptors = [{ wrapHandler: (_request: unknown, next: () => void) => next() }];
+  const started = await startServers(1, null, {}, { interceptors });
+  const items = createItems();
+  const propose = (item: string) =>
+    new Promise((succeed, fail) => {
+      const payload = Buffer.from(JSON.stringify([item]));
+      started.servers[0]!.group(1)!.propose(0, payload, 0, payload.length, { succeed, fail });
     });
-    await remote.add("a");
-    expect(items.state).toEqual(state);
-    expect(warnings.filter((text) => text.includes("wrapHandler"))).toHaveLength(warningCount);
-  },
-);
+  const remote = await serve(started, items, async () => {
+    await propose("a");
+    return 1;
+  });
+  await remote.add("a");
+  expect(items.state).toEqual(["a"]);
+});
 
 test.for([false, true])(
   "a call with session %s is not acknowledged if its data was combined with a retry",

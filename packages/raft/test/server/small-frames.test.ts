@@ -6,6 +6,7 @@ import { singleEntry } from "../../src/entry/batch-builder.ts";
 import { EntryType } from "../../src/entry/record.ts";
 import { SILENT_LOGGER } from "../../src/node/logger.ts";
 import { freePorts } from "../../testing/free-ports.ts";
+import { BUILD_CAPABILITIES } from "../../src/transport/handshake/peer-features.ts";
 import { RpcTransport } from "../../src/transport/peers/rpc-transport.ts";
 
 test("a message larger than a peer's frame limit is dropped without a crash", async () => {
@@ -14,7 +15,10 @@ test("a message larger than a peer's frame limit is dropped without a crash", as
   const [own, peer] = [1, 2].map((nodeId) => {
     const identity = { clusterId, nodeId, role: "member" };
     const limits = { maxFrameBytes: nodeId === 1 ? 1 << 20 : 1024 };
-    const server = new RpcServer({ identity, ...limits });
+    const server = new RpcServer(
+      { identity, ...limits },
+      { capabilities: () => BUILD_CAPABILITIES },
+    );
     onTestFinished(() => server.close());
     return server;
   });

@@ -93,7 +93,6 @@ export class StoredCluster extends GroupCluster {
       snapshotEveryEntries: 2,
       snapshotTailEntries: 0,
       tailBytes: 1,
-      maxLevel: 2,
       ...options,
     });
     this.keepSnapshots();

@@ -1,3 +1,4 @@
+import { KNOWN_LEVEL } from "../../src/entry/level-payload.ts";
 import { RaftError } from "../../src/errors.ts";
 import type { EventQueue } from "../sim/runtime/event-queue.ts";
 import { ensure } from "../sim/runtime/sim-failure.ts";
@@ -20,7 +21,7 @@ export interface GroupFaultParts {
   readonly changes: MemberChanges | null;
   /** The size of the wall clock jumps that expire sessions; 0 = none. */
   readonly jumpMs: number;
-  /** Members are upgraded to feature levels on restart, and one wall clock jumps. */
+  /** Members are upgraded to the current feature level on restart, and one wall clock jumps. */
   readonly hasLevels: boolean;
   /** Members delete their data and rejoin. */
   readonly hasRemovals: boolean;
@@ -73,8 +74,8 @@ export class GroupFaults {
   stop(): void {
     this.#isCalm = true;
     if (this.#parts.hasLevels) {
-      for (const member of this.#parts.members.filter(({ maxLevel }) => maxLevel === 0)) {
-        member.maxLevel = 1;
+      for (const member of this.#parts.members.filter(({ maxLevel }) => maxLevel < KNOWN_LEVEL)) {
+        member.maxLevel = KNOWN_LEVEL;
         member.crash();
       }
     }
@@ -107,7 +108,7 @@ export class GroupFaults {
     } else {
       const { hasLevels, mixRandom } = this.#parts;
       if (hasLevels && mixRandom.chance(0.4)) {
-        member.maxLevel = 1;
+        member.maxLevel = KNOWN_LEVEL;
       }
       member.start().catch((error: unknown) => {
         this.#noStart(member, error instanceof Error ? error : new Error(String(error)));

@@ -4,7 +4,7 @@ import type { Message, NodeId } from "../../src/core/message.ts";
 import type { CoreOptions } from "../../src/core/options.ts";
 import type { Output, Write } from "../../src/core/output.ts";
 import { RaftCore } from "../../src/core/raft-core.ts";
-import { WITNESS_LEVEL } from "../../src/entry/level-payload.ts";
+import { KNOWN_LEVEL } from "../../src/entry/level-payload.ts";
 import { type AdminCall, adminInput } from "./admin-call.ts";
 import type { NodeHeartbeat } from "../../src/node/quiesce/node-heartbeat.ts";
 import { GroupQuiescence, type Quiescible } from "../../src/node/quiesce/group-quiescence.ts";
@@ -88,7 +88,7 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
     // A node that waits to be added knows no witness.
     const witnesses = witness === null || parts.voters.length === 0 ? [] : [witness.id];
     const voters = [...parts.voters, ...witnesses];
-    const level = witness === null ? 0 : WITNESS_LEVEL;
+    const level = KNOWN_LEVEL;
     const { ownStore: storeId, ownStart } = node.stores;
     const storeRun = { storeId, starts: ownStart.number };
     const members = { voters, observers, witnesses, storeRun };

@@ -22,6 +22,7 @@ const CLIENT_OPTIONS = {
   groupId: is.nullable(is.number),
   timeoutMs: is.nullable(is.number),
   commands: ANY,
+  metadata: ANY,
   waitForConnection: is.nullable(is.boolean),
 };
 
@@ -31,7 +32,7 @@ const CREATE_CLIENT = {
     "a client, a pool or a connection",
     (value: object) => is.object(value, "", []) && ("connection" in value || "streams" in value),
   ),
-  options: openOptions(CLIENT_OPTIONS, "options.", is.object, ["metadata"]),
+  options: openOptions(CLIENT_OPTIONS, "options."),
 };
 
 /** Throws DT_RPC_OPTIONS if the arguments of `addService` are invalid or in the wrong order. */

@@ -56,7 +56,7 @@ export class FallbackDial {
       onHandshake: acceptEveryone,
     };
     this.#dial(outer, (tunnel, { capabilities, nodeId }) => {
-      // A load balancer may have chosen a server of an earlier version.
+      // A load balancer may have chosen a server without tunnels.
       if (!capabilities.includes(Capability.tunnel)) {
         tunnel.destroy();
         return;

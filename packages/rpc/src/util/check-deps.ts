@@ -1,5 +1,5 @@
 import { is, type Rule, type Rules, warnOnce } from "@dt/codec/internal";
-import { CALLBACK, checker, openOptions } from "./option-check.ts";
+import { ANY, CALLBACK, checker, openOptions } from "./option-check.ts";
 import { RpcMetrics } from "../interceptor/metrics.ts";
 
 const HOOKS = callbacks(
@@ -24,7 +24,7 @@ export const LOGGER: Rule = is.shape(LEVELS, (value, name, problems) => {
 });
 
 const INTERCEPTOR: Rule = (value, name, problems) => {
-  if (!openOptions(HOOKS, `${name}.`, is.objectOrClass, null)(value, name, problems)) {
+  if (!openOptions(HOOKS, `${name}.`, is.objectOrClass, true)(value, name, problems)) {
     return false;
   }
   const has = (hook: string): boolean => Boolean(Reflect.get(value as object, hook));
@@ -49,14 +49,14 @@ const COMMON_DEPS = {
   onHandshake: CALLBACK,
 };
 
-const INTERNAL_DEPS = ["capabilities", "gateway", "tunnelTarget"];
+const INTERNAL_DEPS = { capabilities: ANY, gateway: ANY, tunnelTarget: ANY };
 
 /** Checks the second constructor argument of a server or client. Throws DT_RPC_OPTIONS. */
 export function checkDeps(deps: unknown, others: Rules = {}): void {
   const name = "the second argument";
   checker.check(
     { [name]: deps },
-    { [name]: openOptions({ ...COMMON_DEPS, ...others }, "", is.object, INTERNAL_DEPS) },
+    { [name]: openOptions({ ...COMMON_DEPS, ...INTERNAL_DEPS, ...others }) },
   );
 }
 

@@ -23,24 +23,22 @@ export const ANY: Rule = () => true;
 export const CALLBACK: Rule = is.nullable(is.func);
 
 /**
- * An options object. A misspelling of a known name is a problem, and any other unknown name causes a warning. `later` has the names that
- * are newer than that check, so that it rejects no released program. With null, the object may have any other names.
+ * An options object. A misspelling of a known name is a problem, and any other unknown name causes a warning. With
+ * `allowsOthers`, the object may have any other names.
  */
 export function openOptions(
   rules: Rules,
   prefix: string = "",
   kind: Rule = is.object,
-  later: readonly string[] | null = [],
+  allowsOthers: boolean = false,
 ): Rule {
   return (value, name, problems) => {
     if (!kind(value, name, problems)) {
       return false;
     }
     checkSpelling(value as object, Object.keys(rules), problems, prefix);
-    if (later !== null && problems.length === 0) {
-      const known = Object.fromEntries(
-        [...Object.keys(rules), ...later].map((key) => [key, true] as const),
-      );
+    if (!allowsOthers && problems.length === 0) {
+      const known = Object.fromEntries(Object.keys(rules).map((key) => [key, true] as const));
       warnOfUnknown("dt/rpc", value as object, known);
     }
     return checkFields(value, rules, problems, prefix);

@@ -1,4 +1,4 @@
-import { isRecord, tryParseJson, warnOnce } from "@dt/codec/internal";
+import { isRecord, tryParseJson } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 
 /** Strings that accompany one call, such as a token or a tenant. Names are case-sensitive. As JSON, they may have 8 KiB. */
@@ -23,12 +23,11 @@ export function mergeMetadata(
   return [defaults, given].find((each) => !isMetadata(each ?? {})) ?? { ...defaults, ...given };
 }
 
-/** Returns null if it is empty or invalid, and DT_RPC_OPTIONS if it is too large. The error contains no value. */
+/** Returns null if it is empty, and DT_RPC_OPTIONS if it is invalid or too large. The error contains no value. */
 export function encodeMetadata(metadata: unknown): string | RpcError | null {
   if (!isMetadata(metadata)) {
-    // The options of a released program may have an unrelated property of this name.
-    warnOnce("the option metadata is ignored; pass a plain object of strings", "OptionWarning");
-    return null;
+    const problems = ["metadata: must be a plain object of strings"];
+    return new RpcError({ code: "DT_RPC_OPTIONS", problems });
   }
   const json = JSON.stringify(metadata);
   const bytes = Buffer.byteLength(json);

@@ -1,5 +1,5 @@
 import type { Responses } from "@dt/rpc";
-import { MethodError, UNSUPPORTED } from "../errors.ts";
+import { MethodError, UNAVAILABLE } from "../errors.ts";
 
 /**
  * Yields the newest result of a live read's stream whenever it differs from the last one. The stream is read meanwhile, so a slow
@@ -16,8 +16,7 @@ export async function* latestResults(
       inbox.json = json;
       inbox.wake?.();
     }
-    // 0.3.0 responds as to an ordinary read, which ends the stream.
-    throw new MethodError(UNSUPPORTED, "the leader has no live reads; upgrade dt on all nodes");
+    throw new MethodError(UNAVAILABLE, "the server has ended the live read");
   };
   receive().catch((error: unknown) => {
     inbox.failure = { error: convert(error) };

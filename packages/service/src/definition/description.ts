@@ -11,7 +11,7 @@ export interface Description {
   readonly methods: readonly MethodDescription[];
   readonly shards: number;
   readonly shardBy?: string | undefined;
-  /** The group of shard 0. Absent for a service without state, and from older servers. */
+  /** The group of shard 0. Absent for a service without state. */
   readonly groupId?: number | undefined;
   /** A write that throws leaves no change. */
   readonly rollsBack: boolean;
@@ -29,7 +29,7 @@ export const ReadMode = { leader: 0, replica: 1, stale: 2 } as const;
 /** The `data` of the DT_SERVICE_UNSUPPORTED with which a write rejects the request of a read. */
 export const IS_WRITE = "write";
 
-/** A gateway starts an input with this character, the caller as JSON, and a newline. 0.3.0 rejects that as invalid JSON. */
+/** A gateway starts an input with this character, the caller as JSON, and a newline. */
 export const CALLER_MARK = "@";
 export const MAX_CALLER_LENGTH = 256;
 

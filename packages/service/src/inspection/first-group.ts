@@ -1,7 +1,7 @@
 import { CALLERS } from "../client/connect.ts";
 import { MethodError, SHARD } from "../errors.ts";
 
-/** Rejects the group of a later shard, from which shard numbers would count wrongly. Older servers report no `firstId`. */
+/** Rejects the group of a later shard, from which shard numbers would count wrongly. */
 export function checkFirstGroup(service: string, groupId: number, firstId: number = groupId): void {
   if (firstId !== groupId) {
     throw new MethodError(

@@ -11,7 +11,6 @@ import type { RaftClient } from "@dt/raft";
 import { createClient } from "@dt/rpc";
 import { describeCommand } from "../definition/description.ts";
 import { type JsonCall, rpcDefinition } from "../definition/rpc-definition.ts";
-import { UNSUPPORTED } from "../errors.ts";
 import { InspectCommand, type ReplicaReport } from "./protocol.ts";
 
 const BUILT_IN = new Set(["", "config", TREE_KIND, FLAT_KIND, PARTITION_KIND, COORDINATOR_KIND]);
@@ -32,7 +31,7 @@ export interface ShardStatus {
 
 export interface ReplicaStatus {
   readonly nodeId: number;
-  /** Null if the node is down, has stopped the replica, or runs 0.3.0. */
+  /** Null if the node is down or has stopped the replica. */
   readonly report: ReplicaReport | null;
   /** Why the replica needs attention or has no report. Empty for a healthy one. */
   readonly problem: string;
@@ -106,9 +105,7 @@ async function shardOf(
       const all = [problem || report.obstacle, ...report.timerProblems];
       return { nodeId, report, problem: all.filter((each) => each !== "").join("; ") };
     } catch (error) {
-      const code = errorCode(error);
-      const failure = code === UNKNOWN_COMMAND ? `${UNSUPPORTED}: upgrade dt on this node` : code;
-      return { nodeId, report: null, problem: problem || failure };
+      return { nodeId, report: null, problem: problem || errorCode(error) };
     }
   };
   const nodeIds = [...new Set([...members, ...voters])].toSorted((a, b) => a - b);

@@ -15,7 +15,7 @@ export type Entry = Pick<
 export const DECLINED: Buffer = Buffer.from("declined");
 export const NO_RESULT: Buffer = Buffer.alloc(0);
 
-/** A result is JSON, or this character and `[code, message, data?]` as JSON. `data` is the text of JSON, which 0.3.0 ignores. */
+/** A result is JSON, or this character and `[code, message, data?]` as JSON. `data` is the text of JSON. */
 const FAILURE_MARK = "!";
 
 export function encodeFailure(code: string, message: string, data?: string): string {

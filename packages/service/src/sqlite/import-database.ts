@@ -27,7 +27,7 @@ const OBJECTS = `
   WHERE sql NOT NULL AND name NOT GLOB 'sqlite_*' AND name NOT GLOB '_dt_*' ORDER BY type <> 'table', type = 'table' AND NOT rootpage, rowid`;
 /** The change of the schema makes a rollback and other connections reload it too. */
 const RELOAD = "PRAGMA writable_schema = RESET; CREATE TABLE _dt_reload (a); DROP TABLE _dt_reload";
-/** Below `EXACT_LEVEL`, a virtual table creates its shadow tables itself, and indexes its rows again. */
+/** For the replay of a migration that `state: "sqlite"` logged below `EXACT_LEVEL`. A virtual table creates its shadow tables itself, and indexes its rows again. */
 const OLD_OBJECTS = `
   SELECT object.name, object.type, sql, wr FROM sqlite_schema AS object LEFT JOIN pragma_table_list AS list USING (name)
   WHERE sql NOT NULL AND list.type IS NOT 'shadow' AND name NOT GLOB 'sqlite_*' AND name NOT GLOB '_dt_*'
@@ -41,7 +41,6 @@ const OLD_OBJECTS = `
  * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, statistics, and full-text and R-tree tables.
  * With `keepIndexes`, every search gives the file's result. Without it, a full-text index is rebuilt from its content.
  * It fails, and the node logs why, if the file breaks a constraint or the rules for SQL in the service reference, or has text that is not UTF-8.
- * Below feature level 6, it rebuilds full-text indexes, omits statistics, and rejects contentless tables and triggers on views.
  *
  * A write fails when it reaches the modifier `localtime` or `utc`. The leader logs a warning for each table or trigger that has one.
  * With `rejectTimeZones`, the import fails instead.

@@ -28,7 +28,7 @@ export interface WatchedReplica {
 
 /** Tells the other members that a call has blocked this one for `ms`. */
 export interface SlowCall {
-  /** Both are set if the calls of this method with other inputs should wait for the node too. 0.5.0 ignores them. */
+  /** Both are set if the calls of this method with other inputs should wait for the node too. */
   readonly method?: string | undefined;
   readonly nodeId?: number | undefined;
   /** A checksum of the method, the input and the caller. */

@@ -1,3 +1,5 @@
+import { KNOWN_FEATURE_LEVEL } from "@dt/raft";
+import { MIN_LEVEL } from "@dt/raft/internal";
 import type { SimRandom } from "@dt/raft/testing";
 import { settle } from "../checks/convergence.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -111,3 +113,8 @@ export const PROCEDURES = {
     return () => recover(cluster, disaster, random);
   },
 } satisfies Record<string, Procedure>;
+
+// Only the patch `NEXT_LEVEL` adds a level to which a cluster can rise.
+if (KNOWN_FEATURE_LEVEL <= MIN_LEVEL) {
+  Reflect.deleteProperty(PROCEDURES, "level");
+}

@@ -63,7 +63,6 @@ export async function readDocuments(
   if (current !== null) {
     const merged = read(false);
     const choice = await chooseLayout(context, namespace, current, documents, merged, options);
-    isGuess = choice === "probably merged";
     documents = choice === "split" ? documents : merged;
   }
   const { common, profiles, notes } = documents;
@@ -150,10 +149,7 @@ async function unsplitRelease(
   return current;
 }
 
-/**
- * Follows what the current release records. If that does not settle it, a terminal asks. A script gets the layout that 0.4.0
- * inferred from the keys, with a warning, or a usage error if a split could remove keys by mistake.
- */
+/** Follows what the current release records. If that does not settle it, a terminal asks, and a script gets a usage error. */
 async function chooseLayout(
   { terminal }: CliContext,
   namespace: string,
@@ -161,7 +157,7 @@ async function chooseLayout(
   { common: { values }, profiles }: Documents,
   merged: Documents,
   { yes }: DocumentOptions,
-): Promise<"split" | "merged" | "probably merged"> {
+): Promise<"split" | "merged"> {
   if ([...profiles.keys()].every((name) => mergedProfiles?.includes(name))) {
     return "merged";
   }
@@ -169,32 +165,18 @@ async function chooseLayout(
   const held = moved.map(({ key }) => key).filter((key) => current.has(key));
   const isUnclear = mergedProfiles?.length !== 0 && held.length > 0;
   const doubt = `the current release of ${namespace} may merge the profiles ${listNames([...profiles.keys()])}`;
-  if (isUnclear && !yes && canAsk(terminal)) {
-    const reply = await ask(terminal, `dt: ${doubt}. Give each profile a namespace? [y/n] `);
+  if (isUnclear) {
+    const question = `dt: ${doubt}. Give each profile a namespace? [y/n] `;
+    const reply = !yes && canAsk(terminal) ? await ask(terminal, question) : "";
     if (!/^(?:y|yes|no?)$/iu.test(reply.trim())) {
-      throw usageError(CHOICE);
+      throw usageError(`${doubt}; ${CHOICE}`);
     }
     return /y/iu.test(reply) ? "split" : "merged";
   }
-  // Only a merged release has the conditions of documents, such as `spring.profiles`.
-  const parts = [...profiles.values()];
-  const conditions = moved.filter(({ key }) => !parts.some((part) => part.values.has(key)));
-  const looksMerged =
-    conditions.length > 0
-      ? conditions.some(({ key }) => current.has(key))
-      : held.length === moved.length &&
-        moved.some(({ key, after }) => String(current.get(key)) === String(after));
-  if (isUnclear && looksMerged) {
-    return "probably merged";
-  }
   const leaving = held.filter((key) => !values.has(key));
-  const move = `these keys move from ${namespace} to its profiles: ${listNames(leaving)}`;
-  if (isUnclear && leaving.length > 0 && conditions.length === 0) {
-    throw usageError(`${move}; ${CHOICE}`);
-  }
-  if (isUnclear || leaving.length > 0) {
-    const what = leaving.length > 0 ? move : `${doubt}, which are now split`;
-    printNotes(terminal, [`warning: ${what}; ${CHOICE}`]);
+  if (leaving.length > 0) {
+    const move = `these keys move from ${namespace} to its profiles: ${listNames(leaving)}`;
+    printNotes(terminal, [`warning: ${move}; ${CHOICE}`]);
   }
   return "split";
 }

@@ -13,7 +13,6 @@ export interface TreeState {
 export async function currentRevision(tree: Store, key: string): Promise<number> {
   const last = new LastHeader();
   await tree.get(key, last);
-  // Older nodes do not report their revision in the header.
   return last.header?.revision ?? (await tree.listKeys("", { limit: 1 })).revision;
 }
 

@@ -8,7 +8,7 @@ export const QUERY_TIMEOUT_MS = 3000;
 
 type Monitor = ServiceClient<typeof MonitorDefinition>;
 
-/** Queries each node. Yields null for a node that does not respond or runs an older version. */
+/** Queries each node. Yields null for a node that does not respond. */
 export function askEach<T>(
   client: Pick<NodeClient, "raft">,
   nodes: readonly Member[],

@@ -13,9 +13,9 @@ export const WATCH_INITIAL = 1;
 export const WATCH_PREVIOUS = 2;
 export const WATCH_NO_PUTS = 4;
 export const WATCH_NO_DELETES = 8;
-/** The client can read the item `denied`. Earlier versions ignore this flag. */
+/** The client can read the item `denied`. */
 export const WATCH_REASON = 16;
-/** The client can read the item `source`. Earlier versions ignore this flag. */
+/** The client can read the item `source`. */
 export const WATCH_SOURCE = 32;
 
 const OP_BEGIN = 1;
@@ -68,7 +68,7 @@ export interface WatchFields {
 /**
  * A client message on the watch stream is any number of operations. `u8 1 · varint id · u8 scope · u8
  * flags · u64 from · u16 length · key` starts a watch, and `u8 2 · varint id` cancels one. Operation 3 requests a
- * bookmark. It has the fields of operation 1, so earlier versions reject it as a watch and keep the stream open.
+ * bookmark. It has the fields of operation 1.
  */
 export const WATCH_OPS: MessageCodec<readonly WatchOp[]> = {
   encode(ops) {

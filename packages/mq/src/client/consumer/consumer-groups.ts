@@ -1,5 +1,4 @@
 import { encodeNothing } from "@dt/codec/internal";
-import type { RpcError } from "@dt/rpc";
 import type { SeekTarget } from "../../command/find.ts";
 import { decodeSummary, type PartitionSummary } from "../../command/describe.ts";
 import { MqCommand } from "../../command/numbers.ts";
@@ -14,7 +13,6 @@ import {
 import { rejectionReason } from "../../rejection.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveClientOptions } from "../client-options.ts";
-import { isOutage } from "../outage.ts";
 import { checkSeek } from "./partition-choice.ts";
 import { toMqError } from "../to-mq-error.ts";
 import { TopicCache } from "../topic-cache.ts";
@@ -124,11 +122,7 @@ export class ConsumerGroups {
 
   /** The coordinator may learn of a new history only later, and would then lower an offset that lacks its term. */
   async #historyTerm(groupId: number): Promise<number | undefined> {
-    const histories = await findHistories(this.#channel, groupId).catch((error: RpcError) =>
-      // An `authorize` may reject only this command, which 0.5.0 did not send here. `#find` reports any other rejection.
-      error.code === "DT_RPC_REMOTE" && !isOutage(error) ? [] : Promise.reject(error),
-    );
-    return histories.at(-1)?.term;
+    return (await findHistories(this.#channel, groupId)).at(-1)?.term;
   }
 
   async #find(

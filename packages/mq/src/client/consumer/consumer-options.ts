@@ -31,7 +31,7 @@ export interface ConsumerOptions {
    * remaining message. Default: none, so DT_MQ_OFFSET_TRIMMED ends the loop.
    */
   readonly onSkipped?: (skipped: SkippedMessages) => void;
-  /** After a recovery, repeats the messages past the survivor's commit index, as a group does. Ignored below feature level 6. Default false. */
+  /** After a recovery, repeats the messages past the survivor's commit index, as a group does. Default false. */
   readonly strictPositions?: boolean;
 }
 

@@ -12,7 +12,7 @@ import { MqCommand } from "../../command/numbers.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
 import { isOutage, type OutageRetry } from "../outage.ts";
-import { findPermittedHistories } from "./find-offset.ts";
+import { findHistories } from "./find-offset.ts";
 import type { PartitionPosition } from "./partition-position.ts";
 import { MessageReader } from "./read-messages.ts";
 import { isGone, toMqError } from "../to-mq-error.ts";
@@ -191,7 +191,7 @@ export class Fetcher {
     for (const [at, position] of positions.entries()) {
       const part = parts[at];
       if (part !== undefined && isOutdated(position, part)) {
-        const histories = await findPermittedHistories(
+        const histories = await findHistories(
           this.#channel,
           position.groupId,
           this.#events.isStrict,
@@ -200,11 +200,7 @@ export class Fetcher {
           if (part.outcome === PartOutcome.ahead) {
             this.#events.onFailed(aheadError(position, part));
           }
-          if (histories === null) {
-            position.historyTerm = part.historyTerm ?? 0;
-          } else {
-            position.enterHistory(histories);
-          }
+          position.enterHistory(histories);
         }
       }
     }

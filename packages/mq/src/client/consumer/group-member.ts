@@ -21,7 +21,7 @@ import { isDenied, isGone, toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { AssignmentCallbacks } from "./assignment-callbacks.ts";
-import { findPermittedHistories, findOffset } from "./find-offset.ts";
+import { findHistories, findOffset } from "./find-offset.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import { GroupStart } from "./group-start.ts";
 
@@ -355,10 +355,8 @@ export class GroupMember {
   /** A restore may have lost the whole group. `latest` must then not skip what has been sent since. */
   async #findStart(groupId: number, target: SeekTarget): Promise<number> {
     const histories =
-      this.#wasEvicted && target === "latest"
-        ? await findPermittedHistories(this.#channel, groupId)
-        : [];
-    const history = histories?.find(({ timestampMs }) => timestampMs >= this.#createdMs);
+      this.#wasEvicted && target === "latest" ? await findHistories(this.#channel, groupId) : [];
+    const history = histories.find(({ timestampMs }) => timestampMs >= this.#createdMs);
     return findOffset(this.#channel, groupId, history ?? target);
   }
 

@@ -53,7 +53,7 @@ export interface QueueOptions {
   readonly deadLetterTopic?: string | undefined;
   /**
    * After a recovery, all earlier handles past the survivor's commit index count as lost, even if their jobs survive and run.
-   * Otherwise a lost job's handle can name a surviving job. Ignored below feature level 6. Default false.
+   * Otherwise a lost job's handle can name a surviving job. Default false.
    */
   readonly strictHandles?: boolean | undefined;
 }
@@ -307,7 +307,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /**
    * Makes a waiting, delayed or retrying job the next one of its partition. A pause and the limits still apply. Resolves with
-   * false if the job is running or finished. Due retries still start first. Below feature level 4, a failover ends the precedence.
+   * false if the job is running or finished. Due retries still start first.
    */
   async runNow(job: JobRef | string): Promise<boolean> {
     return this.#changeJob("runNow", await this.#refOf(job));

@@ -502,7 +502,7 @@ export class Worker {
       }
       part.watchAfterMs = 0;
     } catch {
-      // The server is unavailable or of an earlier version. Takes and renewals report what matters of that.
+      // The server is unavailable. Takes and renewals report what matters of that.
       part.watchAfterMs = performance.now() + WATCH_PAUSE_MS;
     }
   }

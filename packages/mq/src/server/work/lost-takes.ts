@@ -2,7 +2,7 @@ import type { GivenJob, TakeId } from "../../command/work.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";
 import type { WorkPlan } from "./work-plan.ts";
 
-/** Version 0.5.0 takes a `next` note with this prefix for an obsolete one of `runNow`. */
+/** Distinguishes these `next` notes from those of `runNow`. */
 const PREFIX = "take ";
 /** How long a new leader waits for the workers' reports before it redelivers expired leases. */
 const GRACE_MS = 2000;

@@ -6,7 +6,7 @@ import { addressText } from "../../core/membership/address-text.ts";
 
 /** How long in-flight calls on a replaced link may take to complete. */
 const LEAVE_MS = 10_000;
-/** The range of election timeouts that a client follows. It assumes the longest until a node reports one, which 0.5.0 does not. */
+/** The range of election timeouts that a client follows. It assumes the longest until a node reports one. */
 const MIN_ELECTION_MS = 150;
 const MAX_ELECTION_MS = 1500;
 

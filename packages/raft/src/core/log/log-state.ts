@@ -54,7 +54,7 @@ export interface HeardCommit {
   readonly own?: { readonly index: number; readonly term: number };
 }
 
-/** The default incarnation of a group. Members that run the first release use it for every group. */
+/** The default incarnation of a group. */
 export const FIRST_INCARNATION = 1;
 
 /** The last entry of a log that was deleted. */

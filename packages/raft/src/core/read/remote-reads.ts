@@ -65,7 +65,7 @@ export function tickAskedReads(s: CoreState): void {
   }
   const hasClockEcho = s.isClockHeard || s.leaderId === 0;
   if (!hasClockEcho && askedReads.count === 0 && nowMs - askedReads.sentMs >= options.heartbeatMs) {
-    // A leader that runs the first release does not echo clock readings.
+    // Until the leader echoes a clock reading, only a read index shows how fresh this replica is.
     askLeader(s, 0);
   }
 }

@@ -18,7 +18,7 @@ export async function checkNewMembers(
   asked: readonly NodeId[],
 ): Promise<void> {
   const { configuration, level, role } = core;
-  if (level === 0 || role !== Role.leader || problemsOf(configuration, wanted).length > 0) {
+  if (role !== Role.leader || problemsOf(configuration, wanted).length > 0) {
     return;
   }
   const newcomers = wanted.members.filter(

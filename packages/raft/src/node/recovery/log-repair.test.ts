@@ -162,10 +162,8 @@ describe("a log that may have lost its last entries", () => {
     expect((await opening(log, signal, one).opened).lastIndex).toBe(4);
   });
 
-  test.each([
-    ["reports its last index", 50],
-    ["does not report it", undefined],
-  ])("opens while the other voter keeps appending and %s", async (_name, endIndex) => {
+  test("opens while the other voter keeps appending", async () => {
+    const endIndex = 50;
     const entries = made(1, ...Array.from({ length: 200 }, () => 2));
     const log = new EndlessLog();
     let durable = 3;
@@ -182,7 +180,7 @@ describe("a log that may have lost its last entries", () => {
       clock.advance(500);
     }
     expect(log.lostEnd).toBeNull();
-    expect((await opened).lastIndex).toBeGreaterThanOrEqual(endIndex ?? 9);
+    expect((await opened).lastIndex).toBeGreaterThanOrEqual(endIndex);
   });
 
   test("does not open if this node and a witness may have committed them", async () => {

@@ -30,8 +30,6 @@ interface Delivery {
   builds: number;
   /** Every intact snapshot would make the follower skip retained entries. */
   isWithheld: boolean;
-  /** The follower is not known to accept the start of a log. */
-  needsContent: boolean;
   /** The commit index while it is withheld, and since when later entries have waited. */
   stalled: { readonly index: number; readonly sinceMs: number } | null;
   /** When a withheld follower is offered the start of the log. */
@@ -76,11 +74,6 @@ export class SnapshotSender {
     return [...this.#deliveries.values()].some(({ isWaiting, builds }) => isWaiting && builds > 1);
   }
 
-  /** Only another leader can serve a follower. `ReplicaRepair` yields if this one lacks entries. */
-  get isWithholding(): boolean {
-    return [...this.#deliveries.values()].some((each) => each.isWithheld && each.needsContent);
-  }
-
   /** Starts sending `to` a snapshot at or after `leastIndex`. */
   start(to: NodeId, leastIndex = 0): void {
     this.#stop(to);
@@ -96,7 +89,6 @@ export class SnapshotSender {
       isWaiting: false,
       builds: 0,
       isWithheld: false,
-      needsContent: false,
       stalled: null,
       offerAtMs: 0,
       isOpening: false,
@@ -229,12 +221,9 @@ export class SnapshotSender {
 
   /** Lets a follower continue after `index`, although the oldest snapshot is `later`. */
   async #offerLogStart(delivery: Delivery, index: number, later: SnapshotMeta): Promise<void> {
-    const { core, firstRetainedIndex, inspector, log, send } = this.#parts;
+    const { core, firstRetainedIndex, log, send } = this.#parts;
     const { to } = delivery;
-    // A member of 0.4.0 or earlier reports no `lack`, and would wait for the content.
-    delivery.needsContent = (await inspector.ask(to, {}))?.lack === undefined;
-    const canStart = !delivery.needsContent && index < firstRetainedIndex();
-    const [first] = canStart ? await log.read(index + 1, index + 1, 1) : [];
+    const [first] = index < firstRetainedIndex() ? await log.read(index + 1, index + 1, 1) : [];
     if (
       first === undefined ||
       !this.#isCurrent(delivery) ||

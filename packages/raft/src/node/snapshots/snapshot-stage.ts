@@ -56,10 +56,9 @@ export class SnapshotStage implements SnapshotManagerEvents {
     );
   }
 
-  /** A follower needs a snapshot, and this node keeps failing to build one or has lost those that it could send. */
+  /** A follower needs a snapshot, and this node keeps failing to build one. */
   get isFailing(): boolean {
-    const cannotBuild = this.#manager.failures >= MAX_FAILURES && this.#sender?.isStarved === true;
-    return cannotBuild || this.#sender?.isWithholding === true;
+    return this.#manager.failures >= MAX_FAILURES && this.#sender?.isStarved === true;
   }
 
   /** Executes the core's snapshot work. `sequence` identifies the write of the same output, or is 0 if it had none. */

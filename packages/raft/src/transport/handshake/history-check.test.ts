@@ -67,11 +67,3 @@ test("an initial member adopts no history, even if it is empty", () => {
   assert.equal(rejectHistory(own, member(registry(FIRST)))?.code, "DT_RAFT_WRONG_HISTORY");
   assert.equal(stores.ownHistory, null);
 });
-
-test("rejects a first-release member once the cluster has a history", () => {
-  const first = { ...member(undefined), capabilities: ["groups", `store:${"2".repeat(32)}`] };
-  const judge = (stores: StoreRegistry): string | undefined =>
-    rejectHistory({ nodeId: 1, stores }, first)?.code;
-  assert.equal(judge(registry(FIRST)), "DT_RAFT_WRONG_HISTORY");
-  assert.equal(judge(registry(null)), undefined);
-});

@@ -54,7 +54,7 @@ function goesOn(known: StoreStart, { number, ids }: StoreStart): boolean {
   return between >= 0 && (between >= ids.length || ids[between] === known.ids[0]);
 }
 
-/** Returns null for a member that does not count starts, such as an older version. */
+/** Returns null for a member that does not count starts. */
 function announcedStart({ capabilities }: PeerInfo): StoreStart | null {
   const find = (prefix: string): string =>
     capabilities.find((each) => each.startsWith(prefix))?.slice(prefix.length) ?? "";

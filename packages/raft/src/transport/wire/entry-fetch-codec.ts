@@ -12,7 +12,7 @@ import {
  *
  * ```
  * request:   0  8  first index    8  8  last index    16  4  previous entry's chain    20  4  max bytes
- *           24  8  group incarnation; omitted for the first, which the first release expects
+ *           24  8  group incarnation; omitted for the first
  * response:  0  1  result         1  8  first index    9  4  previous entry's chain    13 ..  records
  *            1  8  without records: the last index in memory, or 0
  * ```

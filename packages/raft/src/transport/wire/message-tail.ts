@@ -4,8 +4,8 @@ import { fields, viewOf } from "./fields.ts";
 import { HEADER_BYTES } from "./message-header.ts";
 
 /**
- * The size of the trailing fields, at most 255 bytes. They follow the message body if the peer
- * announces `has:tails`. The first byte of the term holds their size, or 0 without them.
+ * The size of the trailing fields, at most 255 bytes. They follow the message body. The first byte of the term holds
+ * their size.
  *
  * ```
  * vote replies:           0  8  wall clock

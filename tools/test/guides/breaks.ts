@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import type { Source } from "./sources.ts";
+
+/** An edit that a block of the last release's manual needs, because a later change has broken it on purpose. */
+export interface Break {
+  readonly page: string;
+  /** Must occur in the page. Each occurrence is replaced. */
+  readonly find: string;
+  readonly replace: string;
+  /** The sentence of the changelog that tells users to make this edit. */
+  readonly step: string;
+}
+
+/** A release empties this list. */
+export const BREAKS: readonly Break[] = [];
+
+/** Returns the source with the edits. Throws for an edit that does not apply, or that the changelog lacks. */
+export function withEdits(source: Source, breaks: readonly Break[], changelog: string): Source {
+  for (const { page, find, step } of breaks) {
+    assert.ok(source.read(page).includes(find), `${page} does not contain: ${find}`);
+    assert.ok(step !== "" && changelog.includes(step), `the changelog lacks the step: ${step}`);
+  }
+  return {
+    list: (...patterns) => source.list(...patterns),
+    read: (path) =>
+      breaks
+        .filter(({ page }) => page === path)
+        .reduce((text, { find, replace }) => text.split(find).join(replace), source.read(path)),
+  };
+}
