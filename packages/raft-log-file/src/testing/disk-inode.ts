@@ -108,10 +108,12 @@ export class DiskInode {
 
   endSync(synced: SyncedSectors): void {
     for (const [sector, content] of synced) {
-      this.#store(sector, content);
-      const versions = this.#dirty.get(sector);
-      if (versions !== undefined) {
-        versions.splice(0, versions.indexOf(content) + 1);
+      const versions = this.#dirty.get(sector) ?? [];
+      const at = versions.indexOf(content);
+      // Otherwise an overlapping sync has already stored this version or a later one.
+      if (at >= 0) {
+        this.#store(sector, content);
+        versions.splice(0, at + 1);
         if (versions.length === 0) {
           this.#dirty.delete(sector);
         }

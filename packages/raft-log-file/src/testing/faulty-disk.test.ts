@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { StoredFile } from "../fs/file-system.ts";
 import { readInto, syncFile, writeFrom } from "../fs/file-io.ts";
 import { EVERYTHING_SURVIVES, NOTHING_SURVIVES, randomCrash } from "./crash-choices.ts";
-import { SECTOR_BYTES } from "./disk-inode.ts";
+import { DiskInode, SECTOR_BYTES } from "./disk-inode.ts";
 import type { Operation } from "./disk-operation.ts";
 import { FaultyDisk } from "./faulty-disk.ts";
 import { randomDelays, randomFaults } from "./random-faults.ts";
@@ -196,4 +196,14 @@ test("with latency, an operation completes only when the clock reaches its time"
   }
   expect(order).toEqual(["write", "sync"]);
   expect(nowMs).toBeGreaterThanOrEqual(4);
+});
+
+test("a sync that ends after a later one does not bring back older contents", () => {
+  const inode = new DiskInode();
+  const syncs = ["old", "new"].map((text) => {
+    inode.write(Buffer.from(text), 0, 3, 0);
+    return inode.beginSync(0, Infinity);
+  });
+  syncs.toReversed().forEach((sync) => inode.endSync(sync));
+  expect(String(inode.durableContent())).toBe("new");
 });
