@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect } from "@dt/kv";
+import { ClusterAdmin } from "@dt/cluster";
+import { connect, KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
 import { RpcClient } from "@dt/rpc";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
@@ -71,6 +73,26 @@ export const SCENARIOS: Scenarios = {
       assert.ok(slowestMs > 0 && slowestMs < 600, `a call failed after ${slowestMs} ms`);
     },
   ),
+
+  "a client finds a recovered group although its endpoints and the group's members are lost":
+    scripted(
+      async (cluster) => {
+        await new ClusterAdmin(cluster.client()).groups.add({
+          groupId: 7,
+          kind: "tree",
+          members: [1, 2],
+        });
+        const raft = new RaftClient({ endpoints: "dt-1:7001,dt-2:7001", timeoutMs: 30_000 });
+        const tree = new KvClient(raft, { groupId: 7 });
+        await tree.put("key", "lost");
+        await Promise.all([1, 2].map((nodeId) => cluster.node(nodeId).kill()));
+        await sleep(8000);
+        const plan = "node 1, node 2 will never start again; group 7 will start empty";
+        await inProcess(cluster.complete(`cluster recover --confirm "${plan}"`));
+        assert.equal(await tree.get("key"), null);
+      },
+      { nodes: 5 },
+    ),
 
   "distant nodes with logins form a cluster, and a distant operator runs it": (world) =>
     operateAtDistance(world, false),
