@@ -17,7 +17,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { afterAll, beforeAll, describe, test } from "vitest";
 import { expectServerWithAllPorts } from "./start-server.kit.ts";
 

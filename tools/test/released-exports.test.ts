@@ -23,7 +23,7 @@ function namesOf(read: Read, file: string): string[] {
 function exportsOf(read: Read, manifest: string): string[] {
   const { exports = {} } = JSON.parse(read(manifest)) as { exports?: Exports };
   return Object.entries(exports).flatMap(([entry, { types }]) => {
-    if (types === undefined || entry === "./internal") {
+    if (types === undefined || entry.endsWith("/internal")) {
       return [];
     }
     const source = posix.join(posix.dirname(manifest), types).replace(/dist\/(.*)\.d/u, "$1");

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { RaftAdmin, RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { findProgram, needsPrograms, TIMEOUT_MS, until } from "@dt/test-kit";
 import { chromium, type Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";

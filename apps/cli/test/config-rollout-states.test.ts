@@ -96,9 +96,6 @@ const COMMANDS: [line: string, running: string, failed: string, done: string, wa
     ["canary @ 3 --percent 0.0001", "2 3", "2 3", "3 3", SELECTED],
     ["canary @ 3 --all", "3", "3", "3", TO_ALL],
     ["canary @ 3 --all --healthy-for 1h --detach", "2 3*", "2 3*", "3"],
-    ["gray @ 3 --label zone=lab", "2 3", "2 3", "3 3", SELECTED],
-    ["gray @ 3 --percent 100", "2 3*", "2 3", "3 3"],
-    ["gray @ 3 --all", "3", "3", "3", TO_ALL],
     ["delete @ --yes", "", "", ""],
   ];
 writeFileSync(join(cwd, "3.yaml"), "n: 3");

@@ -197,7 +197,7 @@ it("widens a canary without dropping instances, and does not guess a release", a
     "dt: 1 instance moves from release 2 to release 1: web-us",
   ]);
   for (const selector of [["--all"], ["--percent", "50"]]) {
-    const { code, stderr } = await config("gray", "wide", ...selector);
+    const { code, stderr } = await config("canary", "wide", ...selector);
     expect([code, stderr]).toEqual([
       2,
       expect.stringContaining("no canary release is in progress"),
@@ -367,8 +367,6 @@ it("prints JSON", async () => {
   await out("publish", "api", "--percent", "5");
   const rules = [{ release: 2, percent: 5 }];
   expect(await json("canary", "api")).toEqual({ release: 1, rules });
-  // The released name is an alias.
-  expect(await json("gray", "api")).toEqual({ release: 1, rules });
   expect(await json("canary", "api", "--all")).toMatchObject({ release: 2, rules: [] });
   expect(await json("rollback", "api")).toMatchObject({ release: 1, rules: [] });
 });

@@ -14,7 +14,7 @@ import { KvClient } from "@dt/kv";
 import { connect as connectQueue } from "@dt/mq";
 import { addBroker, startBroker } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, defineService, serve } from "@dt/service";
 import { compactLogs, moveAndElect, QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";

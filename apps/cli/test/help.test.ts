@@ -43,11 +43,6 @@ it("puts every command of dt cluster in a group", async () => {
   expect(help).not.toHaveProperty("Commands");
 });
 
-it("does not list dt config gray, which keeps its own help", async () => {
-  expect((await run("config --help")).stdout).not.toContain("gray");
-  expect((await helpOf("config gray"))["Options"]).toContain("--no-replace");
-});
-
 it("accepts dt kv delete, and a timeout with a unit", async () => {
   expect((await run("kv put a 1 --timeout 1m")).code).toBe(CliExit.ok);
   expect((await run("kv delete a")).code).toBe(CliExit.ok);

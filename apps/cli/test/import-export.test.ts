@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { MAX_VALUE_BYTES } from "@dt/kv";
+import { MAX_VALUE_BYTES } from "@dt/kv/internal";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { CliExit } from "../src/exit-code.ts";

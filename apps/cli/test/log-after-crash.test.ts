@@ -2,13 +2,8 @@ import { createHash } from "node:crypto";
 import { lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { BatchBuilder, EntryType, RaftServer } from "@dt/raft";
-import {
-  adoptCopy,
-  DataDirectory,
-  nodeFileSystem,
-  readIdentity,
-  type FileLog,
-} from "@dt/raft-log-file";
+import { adoptCopy, DataDirectory, nodeFileSystem, type FileLog } from "@dt/raft-log-file";
+import { readIdentity } from "@dt/raft-log-file/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { CliExit } from "../src/exit-code.ts";

@@ -1,5 +1,5 @@
 import { appendFileSync } from "node:fs";
-import { prepareCluster } from "@dt/server";
+import { prepareCluster } from "@dt/server/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, it, onTestFinished } from "vitest";
 import { dt } from "./run-dt.kit.ts";

@@ -1,4 +1,4 @@
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt, DtProcess } from "./run-dt.kit.ts";

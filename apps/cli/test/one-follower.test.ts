@@ -5,7 +5,7 @@ import { Socket, type TcpSocketConnectOpts } from "node:net";
 import { join } from "node:path";
 import { PassThrough, Readable, Writable } from "node:stream";
 import { connect as connectMq } from "@dt/mq";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { makeScramSecret, parseScramSecret, RpcServer, scramAuth, scramCredentials } from "@dt/rpc";
 import { startCluster, type ClusterNode } from "@dt/server";
 import { defineService, serve } from "@dt/service";
@@ -145,7 +145,7 @@ test("dt config", async () => {
     config publish web --yes
     config draft web color=blue
     config publish web --yes --percent 50
-    config gray web 2 --percent 60 --yes
+    config canary web 2 --replace --percent 60 --yes
     config canary web --all --yes
     config promote web shop --yes
     config rollout web
@@ -210,7 +210,6 @@ test("dt mq with jobs", async () => {
     mq job abort jobs d --queue mail
     mq job get jobs a --queue mail
     mq job list jobs --queue mail
-    mq job cancel jobs a --queue mail
     mq job remove jobs b --queue mail
     mq job run jobs c --queue mail
     mq queue resume jobs mail`);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { startNode, type RunningNode } from "@dt/cluster";
 import { connect } from "@dt/mq";
 import { addBroker, TopicAdmin, type Broker } from "@dt/mq/broker";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";

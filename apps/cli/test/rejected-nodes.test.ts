@@ -1,7 +1,8 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeScramSecret } from "@dt/rpc";
-import { prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
+import type { Cluster, ClusterNode } from "@dt/server";
+import { prepareCluster } from "@dt/server/internal";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";

@@ -1,7 +1,7 @@
 import { existsSync, globSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { makeScramSecret } from "@dt/rpc";
 import { defineService, reject, serve, serviceSecurity } from "@dt/service";
 import { STEADY, TIMEOUT_MS, until } from "@dt/test-kit";

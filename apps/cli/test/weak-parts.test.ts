@@ -3,7 +3,7 @@ import { startNode } from "@dt/cluster";
 import { addAbandoned, askNodes } from "@dt/cluster/internal";
 import { addBroker } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { STEADY, TIMEOUT_MS } from "@dt/test-kit";
 import { mkdirSync } from "node:fs";
 import { scratchDirectory } from "@dt/test-kit/scratch";

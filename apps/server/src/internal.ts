@@ -40,3 +40,5 @@ export { passwordIn, passwordLogin } from "./security/password-login.ts";
 export { nodeJson } from "./http/tree/node-json.ts";
 export { parseTxn, txnJson } from "./http/tree/txn-json.ts";
 export { MonitorDefinition } from "./gen/monitor.ts";
+export { prepareCluster } from "./local-cluster/start-cluster.ts";
+export { readClusterFile } from "./local-cluster/cluster-file.ts";

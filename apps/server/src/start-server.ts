@@ -4,7 +4,7 @@ import { treeMemory } from "@dt/kv";
 import { addBroker, offlineQueue, type Broker } from "@dt/mq/broker";
 import type { RaftError } from "@dt/raft";
 import type { FileSystem } from "@dt/raft-log-file";
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import { offlineStore } from "@dt/service/internal";
 import type { Logger } from "pino";
 import { pickKnown } from "@dt/codec/internal";

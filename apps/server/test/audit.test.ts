@@ -4,7 +4,7 @@ import { KvClient, Releases } from "@dt/kv";
 import { recordPolls } from "@dt/kv/internal";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftAdmin, RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scramCredentials } from "@dt/rpc";
 import { QUICK, TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { blob, openFrames, request, text, type Frames } from "@dt/test-kit/kafka-frames";
 import pino from "pino";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { connect } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftAdmin } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { needsPrograms, TIMEOUT_MS, until } from "@dt/test-kit";
 import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import { scratchDirectory } from "@dt/test-kit/scratch";

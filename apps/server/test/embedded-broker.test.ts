@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { ClusterAdmin } from "@dt/cluster";
 import { connect, type ConnectOptions } from "@dt/mq";
 import { startBroker } from "@dt/mq/broker";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { certificateCredentials, Status, tokenDigest } from "@dt/rpc";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import pino from "pino";

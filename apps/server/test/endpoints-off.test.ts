@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
@@ -13,7 +13,6 @@ const run = promisify(execFile);
 
 /** Starts a node, and prints the modules that it loaded and the number of ports that it listens on. */
 const PROGRAM = `
-import { registerHooks } from "node:module";
 const [file, start, load, pino] = process.argv.slice(1);
 const urls = [];
 registerHooks({ load: (url, context, next) => (urls.push(url), next(url, context)) });

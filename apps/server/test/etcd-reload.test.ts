@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { request as sendRequest, type IncomingMessage } from "node:http";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ask, startNodes } from "./monitored-nodes.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { treeMemory } from "@dt/kv";
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";

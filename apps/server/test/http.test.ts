@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import pino from "pino";
 import { expect, it, onTestFinished } from "vitest";

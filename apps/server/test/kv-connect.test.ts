@@ -1,5 +1,5 @@
 import { connect, type ConnectOptions } from "@dt/kv";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { startSecured } from "./secured-node.ts";

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { request as requestPlain, type IncomingHttpHeaders } from "node:http";
 import { request as requestTls } from "node:https";
 import { join } from "node:path";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import pino, { type Logger } from "pino";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";

@@ -1,6 +1,6 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { CommandTable, RpcServer } from "@dt/rpc";
 import { expect, onTestFinished, test } from "vitest";
 import { addEndpointService, PeerEndpoints } from "../src/endpoints/peer-endpoints.ts";

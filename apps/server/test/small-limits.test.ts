@@ -1,7 +1,7 @@
 import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { blob, int16, int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import { expect, onTestFinished, test } from "vitest";

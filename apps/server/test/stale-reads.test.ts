@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { ClusterAcl } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import pino from "pino";

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { nodeFileSystem, type FileSystem } from "@dt/raft-log-file";
 import { FaultyDisk } from "@dt/raft-log-file/testing";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import { GroupRecords } from "../src/groups/group-records.ts";

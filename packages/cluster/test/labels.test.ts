@@ -1,8 +1,9 @@
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
-import { ClusterAdmin, failureDomains, startNode, type NodeLabels } from "../src/index.ts";
+import { ClusterAdmin, startNode, type NodeLabels } from "../src/index.ts";
+import { failureDomains } from "../src/admin/fault-tolerance.ts";
 
 const WAIT = { timeout: 60_000 };
 

@@ -1,5 +1,5 @@
 import { MemoryLog, RaftClient, type EntryCursor } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { startNode } from "../src/index.ts";

@@ -10,7 +10,7 @@ import {
   type StateMachine,
   type StateStore,
 } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import type { ByteWriter } from "@dt/rpc";
 import { QUICK, TIMEOUT_MS } from "@dt/test-kit";
 import { onTestFinished } from "vitest";

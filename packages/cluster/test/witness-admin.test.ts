@@ -1,5 +1,5 @@
 import { RaftAdmin, RaftClient, RaftError } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import {

@@ -1,6 +1,7 @@
 import { KvStateMachine } from "@dt/kv";
-import { MemoryLog, NEW_WITNESS, RaftClient, RaftServer } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
+import { NEW_WITNESS } from "@dt/raft/internal";
+import { freePorts } from "@dt/raft/testing/internal";
 import { expect, onTestFinished, test } from "vitest";
 import { CONFIG_GROUP_ID } from "../src/metadata/names.ts";
 import { ClusterWitnessStore } from "../src/witness/cluster-witness-store.ts";

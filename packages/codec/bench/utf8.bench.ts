@@ -1,5 +1,5 @@
 // Finds the length up to which an ASCII loop is faster than native code.
-import { readUtf8, utf8Length, writeUtf8 } from "@dt/codec";
+import { readUtf8, utf8Length, writeUtf8 } from "@dt/codec/internal";
 import { measureLoop, print, printEnvironment } from "@dt/test-kit";
 
 const buf = Buffer.allocUnsafeSlow(4096).fill(0x61);

@@ -15,9 +15,7 @@ export interface FrameDecoderOptions {
 }
 
 /** Validates the options. Throws DT_CODEC_OPTIONS listing every problem. */
-export function resolveFrameDecoderOptions(
-  input: FrameDecoderOptions,
-): Readonly<FrameDecoderOptions> {
+function resolveFrameDecoderOptions(input: FrameDecoderOptions): Readonly<FrameDecoderOptions> {
   const { maxFrameBytes, minFrameBytes } = input;
   const rules = {
     maxFrameBytes: is.integer(1, 2 ** 31 - 1),

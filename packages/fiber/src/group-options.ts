@@ -4,7 +4,7 @@ import type { FiberGroupOptions } from "./api.ts";
 export type ResolvedGroupOptions = Readonly<Required<FiberGroupOptions>>;
 
 /** The default values of `FiberGroupOptions`. */
-export const GROUP_DEFAULTS = {
+const GROUP_DEFAULTS = {
   priority: 1,
   maxQueuedTasks: 100_000,
 } as const;

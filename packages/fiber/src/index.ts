@@ -14,7 +14,6 @@ export type { Dispatcher as DispatcherApi } from "./api.ts";
 
 // Public API.
 export type { Clock, TimerHandle } from "./clock/clock.ts";
-export { DISPATCHER_DEFAULTS } from "./scheduler/dispatcher-options.ts";
 export type { DispatcherOptions } from "./scheduler/dispatcher-options.ts";
 export { FiberChannel } from "./sync/fiber-channel.ts";
 export { FiberCondition } from "./sync/fiber-condition.ts";
@@ -32,12 +31,11 @@ export type { FiberState } from "./group-dump.ts";
 export type { FiberOptions } from "./api.ts";
 export { formatDump } from "./group-dump.ts";
 export type { FiberDump, GroupDump } from "./group-dump.ts";
-export { GROUP_DEFAULTS } from "./group-options.ts";
 export type { FiberGroupOptions } from "./api.ts";
 export { NodeClock } from "./clock/node-clock.ts";
 export { fromPromise, toPromise } from "./sync/promise.ts";
 export { sleep, sleepUntilShutdown, yieldNow } from "./wait/sleep.ts";
-export { VIRTUAL_CLOCK_DEFAULTS, VirtualClock } from "./clock/virtual-clock.ts";
+export { VirtualClock } from "./clock/virtual-clock.ts";
 export type { VirtualClockOptions } from "./clock/virtual-clock.ts";
 
 // Extension points of the dispatcher.

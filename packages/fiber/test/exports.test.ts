@@ -4,7 +4,6 @@ import * as fiber from "../src/index.ts";
 
 test("exports these names and no others", () => {
   expect(Object.keys(fiber).toSorted()).toEqual([
-    "DISPATCHER_DEFAULTS",
     "Dispatcher",
     "FiberChannel",
     "FiberCondition",
@@ -13,13 +12,11 @@ test("exports these names and no others", () => {
     "FiberLock",
     "FiberReadWriteLock",
     "FifoPolicy",
-    "GROUP_DEFAULTS",
     "GroupBudgetPolicy",
     "NodeClock",
     "PerfKind",
     "PriorityPolicy",
     "SeededPolicy",
-    "VIRTUAL_CLOCK_DEFAULTS",
     "VirtualClock",
     "formatDump",
     "fromPromise",

@@ -1,4 +1,4 @@
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import { until } from "@dt/test-kit";
 import { Etcd3, type IWatchResponse } from "etcd3";
 import { expect, onTestFinished, test } from "vitest";

@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import { connect as connectHttp2, type ClientHttp2Stream } from "node:http2";
 import { connect, type Socket } from "node:net";
-import { memoryBudget } from "@dt/rpc";
-import { Reservation } from "@dt/rpc/internal";
+import { memoryBudget, Reservation } from "@dt/rpc/internal";
 import { until } from "@dt/test-kit";
 import { budgetKit } from "@dt/test-kit/budget";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";

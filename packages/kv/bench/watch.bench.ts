@@ -2,7 +2,7 @@
 // process. The difference from the first line of output is the cost of the watches on both sides.
 // Run: node dist/bench/watch.bench.js
 import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { print, printEnvironment } from "@dt/test-kit";
 import { addKvCommands, KvClient, KvStateMachine, type KvWatch } from "../src/index.ts";
 

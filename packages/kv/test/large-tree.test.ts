@@ -1,5 +1,6 @@
 import { type EntryCursor, MemoryLog, RaftServer } from "@dt/raft";
-import { freePorts, SimRandom } from "@dt/raft/testing";
+import { SimRandom } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KvClient } from "../src/client/kv-client.ts";

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { MemoryLog, MemorySnapshotStore, RaftClient, RaftServer, type SessionKey } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
-import { memoryBudget, RpcError } from "@dt/rpc";
+import { freePorts } from "@dt/raft/testing/internal";
+import { RpcError } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { isJob, TreeWriter } from "../src/apply/tree-writer.ts";
 import { KvClient } from "../src/client/kv-client.ts";

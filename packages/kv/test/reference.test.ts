@@ -1,6 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { MAX_BATCH_KEYS, MAX_KEY_BYTES, MAX_NODES } from "../src/index.ts";
+import { MAX_BATCH_KEYS } from "../src/command/write/batch-put.ts";
+import { MAX_KEY_BYTES } from "../src/store/byte-key.ts";
+import { MAX_NODES } from "../src/store/tree.ts";
 
 const folder = new URL("../../", import.meta.url);
 const reference = readFileSync(new URL("../../docs/reference/errors.md", folder), "utf8");

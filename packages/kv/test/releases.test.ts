@@ -1,12 +1,11 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
   KvClient,
-  listNamespaces,
   openSettings,
   Releases,
   type DraftEdit,
@@ -14,6 +13,7 @@ import {
   type Settings,
   type SettingsSchema,
 } from "../src/index.ts";
+import { listNamespaces } from "../src/releases/list-namespaces.ts";
 import { toDocument } from "../src/internal.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";

@@ -7,11 +7,11 @@ import {
   KvClient,
   openSettings,
   Releases,
-  resolveRelease,
   type RollingOptions,
   type Rollout,
   type SettingsSchema,
 } from "../src/index.ts";
+import { resolveRelease } from "../src/releases/records/canary-rule.ts";
 import { pollRecordKey, recordPolls, ReleaseKeys, RolloutDriver } from "../src/internal.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
   addKvCommands,

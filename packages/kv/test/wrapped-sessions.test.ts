@@ -1,5 +1,5 @@
 import { failRequest, MemoryLog, RaftClient, RaftError, RaftServer } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import type { IncomingRequest } from "@dt/rpc";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";

@@ -1,6 +1,6 @@
 import { MemoryLog, RaftClient, RaftServer, type EntryCursor } from "@dt/raft";
 import { CommandTable } from "@dt/rpc";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { expect, onTestFinished, test } from "vitest";
 import { addKvCommands, KvClient, KvStateMachine, type GroupHandle } from "../src/index.ts";
 

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { restoreBackup, saveBackup, startNode } from "@dt/cluster";
 import { connect } from "@dt/mq";
 import { addBroker, offlineQueue } from "@dt/mq/broker";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { openFrames, request } from "@dt/test-kit/kafka-frames";

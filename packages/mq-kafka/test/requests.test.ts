@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import { crc32c } from "@dt/codec";
+import { crc32c } from "@dt/codec/internal";
 import { MqClient } from "@dt/mq";
 import { RaftError } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";

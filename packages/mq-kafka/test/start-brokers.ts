@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { startNode, type RunningNode } from "@dt/cluster";
 import { addBroker, TopicAdmin, type Broker } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { KafkaPort, type KafkaAccess, type KafkaHost } from "../src/index.ts";

@@ -3,7 +3,7 @@ import { measure } from "@dt/test-kit";
 import { BatchWriter, type RecordInput } from "../src/batch/batch-writer.ts";
 import { checkBatch } from "../src/batch/check-batch.ts";
 import { BatchCodecs } from "../src/batch/compression.ts";
-import { crc32c } from "@dt/codec";
+import { crc32c } from "@dt/codec/internal";
 import { MessageReader } from "../src/client/consumer/read-messages.ts";
 
 const RECORDS = 1000;

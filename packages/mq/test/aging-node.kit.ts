@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { startNode, type RunningNode } from "@dt/cluster";
 import type { GroupOptions } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished, vi } from "vitest";
 import { addBroker, type Broker } from "../src/broker/add-broker.ts";

@@ -5,7 +5,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { GroupAdmin, restoreBackup, saveBackup, startNode } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import * as broker from "../src/broker/index.ts";

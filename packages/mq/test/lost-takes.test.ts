@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { ByteWriter } from "@dt/codec";
 import { TakeIds } from "../src/client/worker/take-ids.ts";
 import { decodeLeases, encodeTake, type TakeId } from "../src/command/work.ts";
-import { MqClient, MqCommand, MqError, type FailedJob, type MqChannel } from "../src/index.ts";
+import { MqClient, MqCommand, type MqError, type FailedJob, type MqChannel } from "../src/index.ts";
 import { GROUP, HOUR_MS, LEASE_MS, pass, startQueue, type QueueKit } from "./queue-kit.ts";
 
 /** Resolves with `offset/attempt` for each job. */
@@ -61,10 +61,10 @@ test("the requests of clients before 0.6.0 are rejected with the upgrade step", 
   const { mq, queue } = await startQueue();
   await queue.send("job");
   // `queue · count · lease · tags`, and from 0.3.0 on the dead-letter topic.
-  const take = Buffer.from([4, ...Buffer.from("mail"), 1, 100, 0]);
+  const old = Buffer.from([4, ...Buffer.from("mail"), 1, 100, 0]);
   for (const [command, body] of [
-    [MqCommand.take, take],
-    [MqCommand.take, Buffer.concat([take, Buffer.of(0)])],
+    [MqCommand.take, old],
+    [MqCommand.take, Buffer.concat([old, Buffer.of(0)])],
     [MqCommand.inspectQueue, Buffer.from('{"op":"result","queue":"mail","offset":0}')],
   ] as const) {
     const call = mq.raft.call(

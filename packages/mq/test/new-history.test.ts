@@ -4,14 +4,14 @@ import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   ClusterAdmin,
-  mayUse,
   restoreBackup,
   saveBackup,
   startNode,
   type ClusterSecurity,
 } from "@dt/cluster";
+import { mayUse } from "@dt/cluster/internal";
 import { RaftClient, RaftGroup } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { ServiceError, Status, type AsyncAuthorize } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";

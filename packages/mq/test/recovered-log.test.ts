@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { applyRecovery, planRecovery, startNode } from "@dt/cluster";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";

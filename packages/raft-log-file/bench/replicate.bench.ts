@@ -17,7 +17,7 @@ import {
   type SnapshotSource,
   type StateMachine,
 } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { DataDirectory } from "../src/index.ts";
 
 const PRODUCE = 256;

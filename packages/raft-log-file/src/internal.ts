@@ -22,3 +22,15 @@ export {
 } from "./fs/file-io.ts";
 export { ADOPTED_STARTS, isCopy } from "./directory/adopt-copy.ts";
 export { ensureDirectory } from "./directory/log-directory.ts";
+export {
+  DEFAULT_FILE_LOG_OPTIONS,
+  type ResolvedFileLogOptions,
+  resolveFileLogOptions,
+} from "./options.ts";
+export {
+  inspectSnapshots,
+  readStoredSnapshot,
+  verifySnapshot,
+} from "./inspect/inspect-snapshots.ts";
+export { measureDisk } from "./fs/measure-disk.ts";
+export { readIdentity } from "./directory/identity-file.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { FileSystem, StoredFile } from "../src/fs/file-system.ts";
-import { FaultyDisk, NOTHING_SURVIVES } from "../src/testing/index.ts";
+import { FaultyDisk } from "../src/testing/index.ts";
+import { NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { SMALL } from "./disk-log.ts";
 import {

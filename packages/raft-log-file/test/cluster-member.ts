@@ -5,7 +5,7 @@ import {
   RaftServer,
   type StateMachine,
 } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { QUICK, until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
 import { EntryMaker, store } from "./entry-maker.ts";
@@ -13,7 +13,8 @@ import { FileLog } from "../src/file-log.ts";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { type InspectedRecord, inspectLog } from "../src/inspect/inspect-log.ts";
 import type { SharedJournalOptions } from "../src/journal/shared-journal.ts";
-import { FaultyDisk, NOTHING_SURVIVES } from "../src/testing/index.ts";
+import { FaultyDisk } from "../src/testing/index.ts";
+import { NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 
 const GROUP = { ...QUICK, leaseReads: true };
 const OPTIONS = { segmentBytes: 16 << 10 };

@@ -4,12 +4,12 @@ import { checkAfterCrash, cutAt, operationsOf, run, type Script } from "./crash.
 import { newDisk, openOn } from "./disk-log.ts";
 import { EntryMaker } from "./entry-maker.ts";
 import { LogModel } from "./log-model.ts";
+import type { CrashChoices } from "../src/testing/index.ts";
 import {
-  type CrashChoices,
   EVERYTHING_SURVIVES,
   NOTHING_SURVIVES,
   randomCrash,
-} from "../src/testing/index.ts";
+} from "../src/testing/crash-choices.ts";
 
 function randomChoices(seed: number): CrashChoices {
   return randomCrash(new SimRandom(seed));

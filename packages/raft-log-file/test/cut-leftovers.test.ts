@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { NOTHING_SURVIVES } from "../src/testing/index.ts";
+import { NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 import { LOG_PATH, openOn, segmentPath } from "./disk-log.ts";
 import { readRecords, store } from "./entry-maker.ts";
 import { fixture } from "./faulty-log.ts";

@@ -2,7 +2,8 @@ import { describe, expect, test } from "vitest";
 import { LOG_PATH, openOn, segmentPath, SMALL, STATUS_PATH } from "./disk-log.ts";
 import { readRecords, store } from "./entry-maker.ts";
 import { codesOf, failOnce, fixture, HARD_STATE, isLogFile, type Fixture } from "./faulty-log.ts";
-import { EVERYTHING_SURVIVES, NOTHING_SURVIVES, type Operation } from "../src/testing/index.ts";
+import type { Operation } from "../src/testing/index.ts";
+import { EVERYTHING_SURVIVES, NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 import type { Write } from "@dt/raft";
 
 describe("a full disk", () => {

@@ -1,4 +1,5 @@
-import { type LogState, scanRecords } from "@dt/raft";
+import type { LogState } from "@dt/raft";
+import { scanRecords } from "@dt/raft/internal";
 import { expect } from "vitest";
 import type { FileLog } from "../src/file-log.ts";
 import { verifyLogs } from "../src/inspect/verify-logs.ts";

@@ -4,8 +4,6 @@ import * as testing from "../src/testing/index.ts";
 
 test("exports these names and no others", () => {
   expect(Object.keys(raftLogFile).toSorted()).toEqual([
-    "DEFAULT_FILE_LOG_OPTIONS",
-    "DEFAULT_SNAPSHOT_STORE_OPTIONS",
     "DataDirectory",
     "FileLog",
     "FileSnapshotStore",
@@ -13,19 +11,10 @@ test("exports these names and no others", () => {
     "SnapshotError",
     "adoptCopy",
     "inspectLog",
-    "inspectSnapshots",
-    "isCopy",
-    "maxRecordBytes",
-    "measureDisk",
     "nodeFileSystem",
     "planRepair",
-    "readIdentity",
-    "readStoredSnapshot",
     "repairLogs",
-    "resolveFileLogOptions",
-    "resolveSnapshotStoreOptions",
     "verifyLogs",
-    "verifySnapshot",
   ]);
 });
 

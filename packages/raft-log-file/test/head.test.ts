@@ -2,12 +2,12 @@ import { SimRandom } from "@dt/raft/testing";
 import { describe, expect, test } from "vitest";
 import { FileLog } from "../src/file-log.ts";
 import type { FileLogOptions } from "../src/options.ts";
+import type { FaultyDisk } from "../src/testing/index.ts";
 import {
   EVERYTHING_SURVIVES,
-  type FaultyDisk,
   NOTHING_SURVIVES,
   randomCrash,
-} from "../src/testing/index.ts";
+} from "../src/testing/crash-choices.ts";
 import { checkAfterCrash, cutAt, operationsOf, run, type Script } from "./crash.ts";
 import { LOCATION, LOG_PATH, newDisk, openOn, segmentPath, STATUS_PATH } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";

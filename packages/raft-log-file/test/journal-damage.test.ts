@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { FileLog } from "../src/file-log.ts";
-import { type CrashChoices, EVERYTHING_SURVIVES, NOTHING_SURVIVES } from "../src/testing/index.ts";
+import type { CrashChoices } from "../src/testing/index.ts";
+import { EVERYTHING_SURVIVES, NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 import { SMALL } from "./disk-log.ts";
 import { hotDirectory, type Member, openOn, reopened, ROOMY, writeAll } from "./hot-directory.ts";
 

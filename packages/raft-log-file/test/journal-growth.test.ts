@@ -1,7 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { SimRandom } from "@dt/raft/testing";
 import { afterEach, expect, test, vi } from "vitest";
-import { FaultyDisk, NOTHING_SURVIVES, randomCrash } from "../src/testing/index.ts";
+import { FaultyDisk } from "../src/testing/index.ts";
+import { NOTHING_SURVIVES, randomCrash } from "../src/testing/crash-choices.ts";
 import { cutAt } from "./crash.ts";
 import {
   hotDirectory,

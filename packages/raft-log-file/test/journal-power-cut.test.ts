@@ -1,12 +1,11 @@
 import { SimRandom } from "@dt/raft/testing";
 import { describe, expect, test } from "vitest";
+import { type CrashChoices, FaultyDisk } from "../src/testing/index.ts";
 import {
-  type CrashChoices,
   EVERYTHING_SURVIVES,
-  FaultyDisk,
   NOTHING_SURVIVES,
   randomCrash,
-} from "../src/testing/index.ts";
+} from "../src/testing/crash-choices.ts";
 import { cutAt } from "./crash.ts";
 import {
   hotDirectory,

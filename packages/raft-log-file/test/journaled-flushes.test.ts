@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { FRAME_BYTES } from "../src/format/flush-frame.ts";
 import { LogError } from "../src/log-error.ts";
-import { EVERYTHING_SURVIVES, NOTHING_SURVIVES } from "../src/testing/index.ts";
+import { EVERYTHING_SURVIVES, NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 import { SMALL } from "./disk-log.ts";
 import {
   codesOf,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { NOTHING_SURVIVES } from "../src/testing/index.ts";
+import { NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 import { newDisk, openOn } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";
 

@@ -7,7 +7,8 @@ import { cutAt } from "./crash.ts";
 import { newDisk, openOn } from "./disk-log.ts";
 import { EntryMaker, readRecords } from "./entry-maker.ts";
 import { LogModel } from "./log-model.ts";
-import { type FaultyDisk, randomCrash } from "../src/testing/index.ts";
+import type { FaultyDisk } from "../src/testing/index.ts";
+import { randomCrash } from "../src/testing/crash-choices.ts";
 
 type Step =
   | { readonly kind: "append"; readonly sizes: readonly number[]; readonly wait: boolean }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { runPowerLoss } from "../src/testing/index.ts";
+import { runPowerLoss } from "../src/testing/power-loss.ts";
 
 test.each([1, 2, 3])(
   "D1 D2 D18 S16 100 power failures lose nothing that was acknowledged (seed %i)",

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { LOG_PATH, logOn, openOn } from "./disk-log.ts";
 import { readRecords, store } from "./entry-maker.ts";
 import { fixture } from "./faulty-log.ts";
-import { EVERYTHING_SURVIVES } from "../src/testing/index.ts";
+import { EVERYTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 
 describe("a read that fails", () => {
   test("D14 does not affect other reads or any writes", async () => {

@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import type { DirectoryLog } from "../src/directory/directory-log.ts";
 import { planRepair } from "../src/inspect/repair-logs.ts";
+import { FaultyDisk } from "../src/testing/index.ts";
 import {
   EVERYTHING_SURVIVES,
-  FaultyDisk,
   NOTHING_SURVIVES,
   randomCrash,
-} from "../src/testing/index.ts";
+} from "../src/testing/crash-choices.ts";
 import { SMALL } from "./disk-log.ts";
 import { EntryMaker, store } from "./entry-maker.ts";
 

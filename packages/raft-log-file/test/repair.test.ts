@@ -1,6 +1,8 @@
-import { type DamagedRange, type EntryBatch, recordHeaderCrc, recordTerm } from "@dt/raft";
+import type { DamagedRange, EntryBatch } from "@dt/raft";
+import { recordHeaderCrc, recordTerm } from "@dt/raft/internal";
 import { describe, expect, test } from "vitest";
-import { NOTHING_SURVIVES, type FaultyDisk, randomCrash } from "../src/testing/index.ts";
+import type { FaultyDisk } from "../src/testing/index.ts";
+import { NOTHING_SURVIVES, randomCrash } from "../src/testing/crash-choices.ts";
 import { SimRandom } from "@dt/raft/testing";
 import { LOG_PATH, newDisk, openOn, segmentPath } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";

@@ -6,10 +6,10 @@ import {
   type RaftError,
   type RaftGroup,
   RaftServer,
-  RECORD_HEADER_BYTES,
   type StateMachine,
 } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { RECORD_HEADER_BYTES } from "@dt/raft/internal";
+import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";

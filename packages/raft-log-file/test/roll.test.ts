@@ -1,6 +1,6 @@
 import { SimRandom } from "@dt/raft/testing";
 import { expect, test } from "vitest";
-import { randomCrash } from "../src/testing/index.ts";
+import { randomCrash } from "../src/testing/crash-choices.ts";
 import { checkAfterCrash, cutAt, operationsOf, run, type Script } from "./crash.ts";
 import { LOG_PATH, newDisk, openOn, segmentPath } from "./disk-log.ts";
 import { EntryMaker } from "./entry-maker.ts";

@@ -1,5 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { FaultyDisk, NOTHING_SURVIVES, type Operation } from "../src/testing/index.ts";
+import { FaultyDisk, type Operation } from "../src/testing/index.ts";
+import { NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 import {
   codesOf,
   hotDirectory,

@@ -7,7 +7,8 @@ import {
 import { expect, test } from "vitest";
 import { FileLog } from "../src/file-log.ts";
 import { FileSnapshotStore } from "../src/snapshot/file-snapshot-store.ts";
-import { FaultyDisk, randomCrash } from "../src/testing/index.ts";
+import { FaultyDisk } from "../src/testing/index.ts";
+import { randomCrash } from "../src/testing/crash-choices.ts";
 
 const LOCATION = { directory: "/data/1", storeId: Buffer.alloc(16, 7), groupId: 1 };
 

@@ -3,13 +3,12 @@ import { SimRandom } from "@dt/raft/testing";
 import { describe, expect, test } from "vitest";
 import { FileSnapshotStore } from "../src/snapshot/file-snapshot-store.ts";
 import type { SnapshotStoreOptions } from "../src/snapshot/snapshot-options.ts";
+import { type CrashChoices, FaultyDisk } from "../src/testing/index.ts";
 import {
-  type CrashChoices,
   EVERYTHING_SURVIVES,
-  FaultyDisk,
   NOTHING_SURVIVES,
   randomCrash,
-} from "../src/testing/index.ts";
+} from "../src/testing/crash-choices.ts";
 import { cutAt } from "./crash.ts";
 
 const LOCATION = { directory: "/7", groupId: 7, storeId: Buffer.alloc(16, 0xab) };

@@ -4,12 +4,9 @@ import { checkAfterCrash, run, type Script } from "./crash.ts";
 import { LOG_PATH, newDisk, openOn, segmentPath } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";
 import { LogModel } from "./log-model.ts";
-import {
-  EVERYTHING_SURVIVES,
-  NOTHING_SURVIVES,
-  SECTOR_BYTES,
-  type FaultyDisk,
-} from "../src/testing/index.ts";
+import type { FaultyDisk } from "../src/testing/index.ts";
+import { EVERYTHING_SURVIVES, NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
+import { SECTOR_BYTES } from "../src/testing/disk-inode.ts";
 
 const HARD_STATE = { term: 1, vote: 1, commitIndex: 0 };
 

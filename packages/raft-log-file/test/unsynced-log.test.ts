@@ -1,14 +1,13 @@
 import { SimRandom } from "@dt/raft/testing";
 import { describe, expect, test } from "vitest";
 import type { FileLogOptions } from "../src/options.ts";
+import type { CrashChoices, FaultyDisk } from "../src/testing/index.ts";
 import {
-  type CrashChoices,
   EVERYTHING_SURVIVES,
-  type FaultyDisk,
   NOTHING_SURVIVES,
   randomCrash,
-  SECTOR_BYTES,
-} from "../src/testing/index.ts";
+} from "../src/testing/crash-choices.ts";
+import { SECTOR_BYTES } from "../src/testing/disk-inode.ts";
 import { cutAt } from "./crash.ts";
 import { newDisk, openOn, segmentPath, SMALL, STATUS_PATH } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";

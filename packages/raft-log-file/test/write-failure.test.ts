@@ -2,7 +2,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { newDisk, openOn, STATUS_PATH } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";
 import { codesOf, failOnce, fixture, HARD_STATE, isLogFile } from "./faulty-log.ts";
-import { NOTHING_SURVIVES } from "../src/testing/index.ts";
+import { NOTHING_SURVIVES } from "../src/testing/crash-choices.ts";
 
 test("an `onFlush` that throws blocks no write, and causes an uncaught exception", async () => {
   const disk = newDisk();

@@ -1,6 +1,5 @@
 import { RpcClient, RpcServer, createClient } from "@dt/rpc";
-import { ArchiveDefinition } from "./src/gen/chat.ts";
-import type { Line } from "./src/gen/chat.ts";
+import { ArchiveDefinition, type Line } from "./src/gen/chat.ts";
 
 const archive: Line[] = [];
 const server = new RpcServer();

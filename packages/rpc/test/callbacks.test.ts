@@ -5,12 +5,12 @@ import {
   RpcMetrics,
   Status,
   TrafficRecorder,
-  asyncHandler,
   createClient,
   logging,
   tracing,
   type RpcError,
 } from "../src/index.ts";
+import { asyncHandler } from "../src/incoming/async-handler.ts";
 import { ASKS_NOTE } from "../src/outgoing/call-parent.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { ChatDefinition, line, plain, type Chat } from "./support/chat.ts";

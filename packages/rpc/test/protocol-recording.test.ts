@@ -5,8 +5,13 @@ import { join } from "node:path";
 import { ByteWriter } from "@dt/codec";
 import { until } from "@dt/test-kit";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { RecordingReader, TrafficRecorder, type RecordedFrame } from "../src/index.ts";
-import { writeRecord, writeRecordingHeader } from "../src/recording/recorded-frame.ts";
+import { TrafficRecorder } from "../src/index.ts";
+import { RecordingReader } from "../src/recording/recording-reader.ts";
+import {
+  type RecordedFrame,
+  writeRecord,
+  writeRecordingHeader,
+} from "../src/recording/recorded-frame.ts";
 import { createInteropServer } from "./interop/target.ts";
 import { LOOPBACK } from "./support/pair.ts";
 import { conversation } from "./support/protocol-page.ts";

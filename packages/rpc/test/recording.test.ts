@@ -6,17 +6,17 @@ import { until } from "@dt/test-kit";
 import { afterAll, describe, expect, test } from "vitest";
 import {
   CommandTable,
-  RecordingReader,
   RecordingSwitch,
   Status,
   TrafficRecorder,
   replayRecording,
   type IncomingRequest,
-  type RecordedFrame,
   type RecordingSink,
   type RpcClient,
   type RpcServer,
 } from "../src/index.ts";
+import { RecordingReader } from "../src/recording/recording-reader.ts";
+import type { RecordedFrame } from "../src/recording/recorded-frame.ts";
 import { ECHO, FAIL, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { echo, holdOn, startClient, startServer } from "./support/pair.ts";

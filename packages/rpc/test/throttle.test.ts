@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { memoryBudget, type RpcError } from "../src/index.ts";
+import type { RpcError } from "../src/index.ts";
+import { memoryBudget } from "../src/memory-budget.ts";
 import { ECHO, HOLD, NOTE } from "./support/bodies.ts";
 import { Authority } from "./support/certificates.ts";
 import { holdOn, startClient } from "./support/pair.ts";

@@ -7,7 +7,6 @@ import {
   RpcPool,
   RpcServer,
   addService,
-  asyncHandler,
   certificateAuth,
   createClient,
   logging,
@@ -17,6 +16,7 @@ import {
   tokenCredentials,
   tracing,
 } from "../src/index.ts";
+import { asyncHandler } from "../src/incoming/async-handler.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { ChatDefinition, plain, startChat } from "./support/chat.ts";
 import { failureOfLoop } from "./support/collect.ts";

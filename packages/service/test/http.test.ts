@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, defineService, fetchHandler, reject, serve } from "../src/index.ts";
 import { Cluster, errorLog, TIMEOUT } from "./cluster.kit.ts";
 

@@ -1,4 +1,5 @@
-import { type ClusterSecurity, mayUse } from "@dt/cluster";
+import type { ClusterSecurity } from "@dt/cluster";
+import { mayUse } from "@dt/cluster/internal";
 import { makeScramSecret, parseScramSecret, scramAuth, scramCredentials } from "@dt/rpc";
 import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";

@@ -2,7 +2,7 @@ import { globSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ClusterAdmin, restoreBackup, saveBackup } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";

@@ -1,4 +1,4 @@
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";

@@ -5,12 +5,12 @@ import {
   ClusterAdmin,
   type ClusterSecurity,
   GroupAdmin,
-  mayUse,
   restoreBackup,
   saveBackup,
 } from "@dt/cluster";
+import { mayUse } from "@dt/cluster/internal";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import {
   type AuthIdentity,
   makeScramSecret,

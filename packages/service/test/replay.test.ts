@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { gunzipSync } from "node:zlib";
 import { restoreBackup, saveBackup } from "@dt/cluster";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { seededIntegers } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, test } from "vitest";

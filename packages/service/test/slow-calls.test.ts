@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scramCredentials } from "@dt/rpc";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";

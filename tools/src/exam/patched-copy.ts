@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import type * as Testing from "@dt/raft/testing";
+import type * as Testing from "@dt/raft/testing/internal";
 import { applyPatch, type Patch } from "./patch.ts";
 
 /** The root of the built package, which contains `dist/testing/index.js`. */
@@ -25,7 +25,7 @@ export class PatchedCopy {
 
   /** Loads the copy's simulator, which runs the patched core. */
   async load(): Promise<typeof Testing> {
-    const url = pathToFileURL(join(this.#directory, "dist/testing/index.js")).href;
+    const url = pathToFileURL(join(this.#directory, "dist/testing/internal.js")).href;
     return (await import(url)) as typeof Testing;
   }
 

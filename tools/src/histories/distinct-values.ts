@@ -1,4 +1,4 @@
-import { checkLinearizable, type RegisterOperation } from "@dt/raft/testing";
+import { checkLinearizable, type RegisterOperation } from "@dt/raft/testing/internal";
 import type { Operation } from "./operation.ts";
 
 /**

@@ -21,6 +21,13 @@ export function checkSource(
   if (facts.syntaxError !== null) {
     report(1, "parse", `cannot be parsed: ${facts.syntaxError}`);
   }
+  for (const line of facts.deprecations) {
+    report(
+      line,
+      "deprecation",
+      "delete the name instead, and add the upgrade step to the changelog",
+    );
+  }
   const packageRule = workspace.kind === "package" ? table[workspace.name] : undefined;
   const area = isProductSource(path) ? areaOf(path) : null;
   const context: SourceContext = { workspace, path, area, packageRule, table, report };

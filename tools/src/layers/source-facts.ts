@@ -15,6 +15,8 @@ interface ImpureSite {
 export interface SourceFacts {
   readonly imports: readonly ImportSite[];
   readonly impure: readonly ImpureSite[];
+  /** The lines of the comments that have the tag for deprecated names. */
+  readonly deprecations: readonly number[];
   /** The first syntax error, or null. */
   readonly syntaxError: string | null;
 }
@@ -27,7 +29,7 @@ interface FunctionNode {
 
 /** Extracts the imports and impure constructs from one TypeScript file. */
 export function readSourceFacts(file: string, text: string): SourceFacts {
-  const { program, errors } = parseSync(file, text);
+  const { program, errors, comments } = parseSync(file, text);
   const lineAt = (offset: number): number => text.slice(0, offset).split("\n").length;
   const imports: ImportSite[] = [];
   const impure: ImpureSite[] = [];
@@ -80,7 +82,10 @@ export function readSourceFacts(file: string, text: string): SourceFacts {
     },
   }).visit(program);
 
-  return { imports, impure, syntaxError: errors[0]?.message ?? null };
+  const deprecations = comments.flatMap(({ value, start }) =>
+    /@deprecated\b/u.test(value) ? lineAt(start) : [],
+  );
+  return { imports, impure, deprecations, syntaxError: errors[0]?.message ?? null };
 }
 
 function identifierName(node: object): string | null {

@@ -2,6 +2,7 @@ export type Rule =
   | "area-import"
   | "deep-import"
   | "dependency"
+  | "deprecation"
   | "import"
   | "import-cycle"
   | "package-escape"

@@ -1,4 +1,4 @@
-import { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
+import { DEFAULT_GROUP_OPTIONS } from "@dt/raft/internal";
 import { exitCodes } from "./exit-codes.ts";
 import { capitalize, code, described, page, table } from "./markdown.ts";
 import { docComment, importBuilt } from "./source.ts";

@@ -29,6 +29,13 @@ describe("imports between packages", () => {
     ]);
   });
 
+  it("rejects the tag for deprecated names", () => {
+    const text = `export const a = 1;\n/** @${"deprecated"} Use a. */\nexport const b = a;\n`;
+    expect(violationsInRepository({ "packages/codec/src/index.ts": text })).toEqual([
+      expect.stringContaining("packages/codec/src/index.ts:2: deprecation: delete the name"),
+    ]);
+  });
+
   it("ignores comments, strings and other packages' names", () => {
     const text = [
       '// import { x } from "@dt/kv";',

@@ -6,7 +6,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Member } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { createProject } from "../guides/project.ts";
 import { CURRENT } from "../guides/sources.ts";
 import { readGuide } from "../guides/walkthroughs.ts";

@@ -1,5 +1,5 @@
 import { isDtError } from "@dt/kv";
-import { measureDisk } from "@dt/raft-log-file";
+import { measureDisk } from "@dt/raft-log-file/internal";
 import type { ClusterNode } from "@dt/server";
 import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";

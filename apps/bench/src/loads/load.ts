@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import type { ClusterOptions } from "@dt/server";
 import type * as Prepare from "@dt/server/prepare";
 import { runClosedLoop, type Operation } from "../harness/closed-loop.ts";

@@ -1,5 +1,6 @@
 // Hot path: per entry. A closure for each write.
-import { BatchBuilder, type EntryBatch, EntryType, recordBytes } from "@dt/raft";
+import { BatchBuilder, type EntryBatch, EntryType } from "@dt/raft";
+import { recordBytes } from "@dt/raft/internal";
 import type { FileLog } from "@dt/raft-log-file";
 import type { LatencyHistogram } from "../harness/histogram.ts";
 import { pause } from "../harness/wait.ts";

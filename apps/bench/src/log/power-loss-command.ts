@@ -1,5 +1,5 @@
 import { randomInt } from "node:crypto";
-import { PowerLossFailure, runPowerLoss } from "@dt/raft-log-file/testing";
+import { PowerLossFailure, runPowerLoss } from "@dt/raft-log-file/testing/internal";
 import { Presets, SingleBar } from "cli-progress";
 import { fail, Workload } from "../harness/workload.ts";
 

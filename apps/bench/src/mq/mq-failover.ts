@@ -1,4 +1,5 @@
-import { DEFAULT_GROUP_OPTIONS, RaftAdmin } from "@dt/raft";
+import { RaftAdmin } from "@dt/raft";
+import { DEFAULT_GROUP_OPTIONS } from "@dt/raft/internal";
 import { ClusterAdmin } from "@dt/cluster";
 import { TopicAdmin } from "@dt/mq/broker";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";

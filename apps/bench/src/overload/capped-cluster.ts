@@ -1,8 +1,8 @@
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
-import { prepareCluster, type Cluster } from "@dt/server";
-import { findFreePort, initialHeapFlag } from "@dt/server/internal";
+import type { Cluster } from "@dt/server";
+import { prepareCluster, findFreePort, initialHeapFlag } from "@dt/server/internal";
 import { describeExit } from "@dt/cluster/internal";
 import { peakMiB } from "../harness/process-usage.ts";
 import { codeOf } from "./outcomes.ts";

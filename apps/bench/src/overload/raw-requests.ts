@@ -1,7 +1,7 @@
 // Requests that no client library would send. Each function resolves with the result's name.
 import { request } from "node:http";
 import { connect } from "node:net";
-import { crc32c } from "@dt/codec";
+import { crc32c } from "@dt/codec/internal";
 import { HOST } from "./capped-cluster.ts";
 
 export const TIMEOUT_MS = 60_000;

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, type Method, type Service } from "@dt/service";
 import { BenchChild } from "../harness/bench-child.ts";
 import { LatencyHistogram } from "../harness/histogram.ts";

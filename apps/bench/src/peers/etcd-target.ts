@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { BinaryWriter, BinaryReader } from "@dt/codec";
 import { settled } from "@dt/codec/internal";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import type { Client } from "@grpc/grpc-js";
 import { grpc } from "./grpc.ts";
 import { poll } from "../harness/wait.ts";

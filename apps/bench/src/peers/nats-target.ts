@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { NatsConnection } from "./nats-connection.ts";
 import { poll } from "../harness/wait.ts";
 import { PeerServers } from "./peer-servers.ts";

@@ -1,5 +1,5 @@
 import { spawnSync, type ChildProcess } from "node:child_process";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { PeerServers } from "./peer-servers.ts";
 
 export const REDIS_PROGRAM = "redis-server";

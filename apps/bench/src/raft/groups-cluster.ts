@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { type Member, RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { BenchChild } from "../harness/bench-child.ts";
 import type { GroupsServerOptions, GroupsView } from "./groups-server.ts";
 import type { MemorySample } from "../harness/memory-sample.ts";

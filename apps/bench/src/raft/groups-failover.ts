@@ -1,4 +1,4 @@
-import { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
+import { DEFAULT_GROUP_OPTIONS } from "@dt/raft/internal";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { GroupsCluster, type GroupsClusterOptions } from "./groups-cluster.ts";
 import { pause } from "../harness/wait.ts";

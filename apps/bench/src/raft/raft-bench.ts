@@ -1,5 +1,5 @@
-import { DEFAULT_GROUP_OPTIONS, BatchBuilder, EntryType, Role, type Message } from "@dt/raft";
-import { InputKind, RaftCore } from "@dt/raft/internal";
+import { BatchBuilder, EntryType, Role, type Message } from "@dt/raft";
+import { DEFAULT_GROUP_OPTIONS, InputKind, RaftCore } from "@dt/raft/internal";
 import { describeEnvironment } from "../harness/environment.ts";
 import { LatencyHistogram } from "../harness/histogram.ts";
 import type { Report } from "../harness/report.ts";

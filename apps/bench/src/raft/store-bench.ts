@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { BenchChild } from "../harness/bench-child.ts";
 import { Workload } from "../harness/workload.ts";
 import { peakMiB } from "../harness/process-usage.ts";

@@ -1,6 +1,6 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { BenchChild } from "../harness/bench-child.ts";
 import type { LoopResult } from "../harness/closed-loop.ts";
 import { common, type Workload } from "../harness/workload.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, type Method, type Service } from "@dt/service";
 import { BenchChild } from "../harness/bench-child.ts";
 import { processorSeconds } from "../harness/process-usage.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { createGroupClient, RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { createClient, RpcClient } from "@dt/rpc";
 import { connect, type Method, type Service } from "@dt/service";
 import { BenchChild } from "../harness/bench-child.ts";

@@ -1,7 +1,7 @@
 import { join, relative } from "node:path";
 import type { HostPort } from "@dt/cluster";
 import { parseAddresses } from "@dt/codec/internal";
-import { readClusterFile } from "@dt/server";
+import { readClusterFile } from "@dt/server/internal";
 import { CliError } from "../cli-error.ts";
 import type { Terminal } from "../terminal.ts";
 

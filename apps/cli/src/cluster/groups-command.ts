@@ -1,11 +1,11 @@
 import {
-  failureDomains,
   ServerError,
   type ClusterAdmin,
   type GroupHealth,
   type GroupRow,
   type ListedGroup,
 } from "@dt/cluster";
+import { failureDomains } from "@dt/cluster/internal";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";

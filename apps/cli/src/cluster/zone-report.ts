@@ -1,9 +1,5 @@
-import {
-  CONFIG_GROUP_ID,
-  failureDomains,
-  type ClusterStatus,
-  type FailureDomain,
-} from "@dt/cluster";
+import { CONFIG_GROUP_ID, type ClusterStatus, type FailureDomain } from "@dt/cluster";
+import { failureDomains } from "@dt/cluster/internal";
 import type { CliContext } from "../cli-context.ts";
 import type { ConnectOptions } from "../client/connect.ts";
 import { describeFailure } from "../failure.ts";

@@ -1,11 +1,7 @@
 import { describeUnderReplication } from "@dt/cluster/internal";
 import { definedFields, errorCodeOf } from "@dt/codec/internal";
-import {
-  MqError,
-  resolvePartitionOptions,
-  type PartitionOptions,
-  type PartitionSummary,
-} from "@dt/mq";
+import { MqError, type PartitionOptions, type PartitionSummary } from "@dt/mq";
+import { resolvePartitionOptions } from "@dt/mq/internal";
 import { TopicAdmin, type ListedTopic } from "@dt/mq/broker";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import type { SeedFocus } from "@dt/raft/testing";
+import type { SeedFocus } from "@dt/raft/testing/internal";
 import type { CliContext } from "../cli-context.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { CliExit } from "../exit-code.ts";

@@ -1,5 +1,5 @@
 import { availableParallelism } from "node:os";
-import { SEED_FOCUSES, runSeed, type SeedFocus } from "@dt/raft/testing";
+import { SEED_FOCUSES, runSeed, type SeedFocus } from "@dt/raft/testing/internal";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { searchSeeds } from "./search.ts";

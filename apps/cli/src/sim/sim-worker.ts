@@ -1,5 +1,5 @@
 import { messageOf } from "@dt/codec/internal";
-import { isRejection, runSeed, type SeedFocus } from "@dt/raft/testing";
+import { isRejection, runSeed, type SeedFocus } from "@dt/raft/testing/internal";
 
 /** A range of seeds and its focus. */
 export interface SeedRange {

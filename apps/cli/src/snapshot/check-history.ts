@@ -1,5 +1,6 @@
 import type { SavedHead } from "@dt/cluster/internal";
-import { recordHeaderCrc, recordOffset, type LogState, type RaftLog } from "@dt/raft";
+import type { LogState, RaftLog } from "@dt/raft";
+import { recordHeaderCrc, recordOffset } from "@dt/raft/internal";
 import type { Identity } from "@dt/raft-log-file";
 import { CliError } from "../cli-error.ts";
 

@@ -1,4 +1,4 @@
-import { inspectSnapshots, verifySnapshot } from "@dt/raft-log-file";
+import { inspectSnapshots, verifySnapshot } from "@dt/raft-log-file/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { findDataDirectory } from "../log/data-directory.ts";

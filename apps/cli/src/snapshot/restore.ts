@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { nameGroup, SnapshotFile, storeSnapshot, watched } from "@dt/cluster/internal";
-import { DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
+import { DataDirectory, nodeFileSystem } from "@dt/raft-log-file";
+import { readIdentity } from "@dt/raft-log-file/internal";
 import { describeOmissions } from "../backup/omission-text.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";

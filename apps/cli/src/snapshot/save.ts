@@ -2,13 +2,8 @@ import { glob, open, readFile, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { GroupEntry, LeftOut } from "@dt/cluster";
 import { nameGroup, watched, writeSnapshotFile } from "@dt/cluster/internal";
-import {
-  inspectSnapshots,
-  nodeFileSystem,
-  readIdentity,
-  readStoredSnapshot,
-  SnapshotError,
-} from "@dt/raft-log-file";
+import { nodeFileSystem, SnapshotError } from "@dt/raft-log-file";
+import { inspectSnapshots, readIdentity, readStoredSnapshot } from "@dt/raft-log-file/internal";
 import { describeOmissions } from "../backup/omission-text.ts";
 import type { CliContext } from "../cli-context.ts";
 import { fileError } from "../cli-error.ts";

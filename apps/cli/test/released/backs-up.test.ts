@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { prepareCluster } from "@dt/server";
+import { prepareCluster } from "@dt/server/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { SnapshotFile, writeSnapshotFile } from "@dt/cluster/internal";

@@ -1,6 +1,6 @@
 // A service of dt/service at feature level 5. Its migration is logged in segments, and needs a deferred foreign key.
 import { randomUUID } from "node:crypto";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, defineService, serve } from "@dt/service";
 
 const Albums = defineService({

@@ -1,6 +1,6 @@
 // A service of dt/service whose log has effects, with a timer.
 import { randomUUID } from "node:crypto";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, defineService, serve, type RunningReplica } from "@dt/service";
 import { until } from "@dt/test-kit";
 import * as z from "zod";

@@ -1,6 +1,6 @@
 // A service of dt/service at feature level 6. Its migrations import a contentless index, and defer a foreign key.
 import { DatabaseSync } from "node:sqlite";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, defineService, importDatabase, serve } from "@dt/service";
 
 /** Writes the file that a new data directory imports. */

@@ -1,6 +1,6 @@
 // A service of dt/service with each kind of state.
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, defineService, serve, type RunningReplica } from "@dt/service";
 import * as z from "zod";
 

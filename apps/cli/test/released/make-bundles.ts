@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftServer, type RaftGroup } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { packDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
 

@@ -7,18 +7,18 @@ import {
   MemoryLog,
   RaftClient,
   RaftServer,
-  RECORD_HEADER_BYTES,
-  recordLength,
-  storedBytes,
   type Member,
   type RaftGroup,
   type RaftLog,
   type SnapshotStore,
 } from "@dt/raft";
-import { adoptCopy, DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
-import { freePorts } from "@dt/raft/testing";
-import { RecordingReader } from "@dt/rpc";
-import { type Cluster, prepareCluster } from "@dt/server";
+import { RECORD_HEADER_BYTES, recordLength, storedBytes } from "@dt/raft/internal";
+import { adoptCopy, DataDirectory, nodeFileSystem } from "@dt/raft-log-file";
+import { readIdentity } from "@dt/raft-log-file/internal";
+import { freePorts } from "@dt/raft/testing/internal";
+import { RecordingReader } from "@dt/rpc/internal";
+import type { Cluster } from "@dt/server";
+import { prepareCluster } from "@dt/server/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { membersOf } from "../restored.kit.ts";

@@ -2,7 +2,8 @@ import { basename, dirname, join } from "node:path";
 import type { HostPort } from "@dt/cluster";
 import { readMembers } from "@dt/cluster/internal";
 import { errorCodeOf } from "@dt/codec/internal";
-import { nodeFileSystem, readIdentity, type FileSystem } from "@dt/raft-log-file";
+import { nodeFileSystem, type FileSystem } from "@dt/raft-log-file";
+import { readIdentity } from "@dt/raft-log-file/internal";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 

@@ -1,4 +1,5 @@
-import { nodeFileSystem, readIdentity, type FileSystem } from "@dt/raft-log-file";
+import { nodeFileSystem, type FileSystem } from "@dt/raft-log-file";
+import { readIdentity } from "@dt/raft-log-file/internal";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import { Security } from "../security/security.ts";

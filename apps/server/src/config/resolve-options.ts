@@ -1,9 +1,11 @@
 import { definedFields, errorCodeOf } from "@dt/codec/internal";
 import type { ConfigProblem } from "@dt/cluster";
 import { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "@dt/cluster/internal";
-import { resolveGroupOptions, type GroupOptions, type ResolvedGroupOptions } from "@dt/raft";
-import { resolveFileLogOptions, type ResolvedFileLogOptions } from "@dt/raft-log-file";
-import { DEFAULTS, RpcServer } from "@dt/rpc";
+import type { GroupOptions, ResolvedGroupOptions } from "@dt/raft";
+import { resolveGroupOptions } from "@dt/raft/internal";
+import { resolveFileLogOptions, type ResolvedFileLogOptions } from "@dt/raft-log-file/internal";
+import { RpcServer } from "@dt/rpc";
+import { DEFAULTS } from "@dt/rpc/internal";
 import { GROUP_LIMIT_KEYS, RPC_LIMIT_KEYS, type RawConfig } from "./schema.ts";
 import type { RpcLimits } from "./server-config.ts";
 

@@ -1,5 +1,5 @@
 import { LABEL } from "@dt/cluster/internal";
-import type { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
+import type { DEFAULT_GROUP_OPTIONS } from "@dt/raft/internal";
 import * as z from "zod";
 
 const INTEGER_TEXT = /^-?\d+$/u;

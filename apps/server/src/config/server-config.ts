@@ -1,6 +1,6 @@
 import type { HostPort, NodeLabels } from "@dt/cluster";
 import type { Member, ResolvedGroupOptions } from "@dt/raft";
-import type { ResolvedFileLogOptions } from "@dt/raft-log-file";
+import type { ResolvedFileLogOptions } from "@dt/raft-log-file/internal";
 import type { SecurityConfig } from "../security/security-config.ts";
 import type { LOG_LEVELS, RPC_LIMIT_KEYS } from "./schema.ts";
 

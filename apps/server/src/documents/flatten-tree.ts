@@ -1,5 +1,11 @@
-import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "@dt/kv";
-import { encodeLeaf, itemSegment, keySegment, type Leaf } from "@dt/kv/internal";
+import {
+  MAX_KEY_BYTES,
+  MAX_VALUE_BYTES,
+  encodeLeaf,
+  itemSegment,
+  keySegment,
+  type Leaf,
+} from "@dt/kv/internal";
 import {
   isTreeList,
   isTreeMap,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { LatencyHistogram, RpcMetrics } from "@dt/rpc";
+import { RpcMetrics } from "@dt/rpc";
+import { LatencyHistogram } from "@dt/rpc/internal";
 import { counter, gauge, histogram, type Family, type Value } from "./family.ts";
 
 interface Definition<Name extends string> extends Pick<Family, "type" | "help"> {

@@ -1,4 +1,4 @@
-import { LatencyHistogram } from "@dt/rpc";
+import { LatencyHistogram } from "@dt/rpc/internal";
 import { describe, expect, it } from "vitest";
 import { negotiate, OPEN_METRICS, PLAIN_TEXT } from "./exposition.ts";
 import { counter, gauge, histogram } from "./family.ts";

@@ -1,4 +1,5 @@
-import { BUCKET_SECONDS, type LatencyHistogram, type Metric } from "@dt/rpc";
+import type { Metric } from "@dt/rpc";
+import { BUCKET_SECONDS, type LatencyHistogram } from "@dt/rpc/internal";
 
 export type Labels = Readonly<Record<string, string | number>>;
 

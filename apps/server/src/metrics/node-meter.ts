@@ -1,6 +1,7 @@
 // Hot path while metrics are on: per turn of a group, per flush, per error response. No closures, no promises.
 import type { RaftServerDeps } from "@dt/raft";
-import { LatencyHistogram, type IncomingRequest, type Interceptor, type Status } from "@dt/rpc";
+import type { IncomingRequest, Interceptor, Status } from "@dt/rpc";
+import { LatencyHistogram } from "@dt/rpc/internal";
 
 type GroupMeter = NonNullable<RaftServerDeps["meter"]>;
 type FailureCode = Parameters<GroupMeter["failed"]>[1];

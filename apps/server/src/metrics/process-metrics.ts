@@ -4,7 +4,7 @@ import { metric } from "./definitions.ts";
 import type { Family } from "./family.ts";
 import { treeMemory } from "@dt/kv";
 import { pooledBytes } from "@dt/raft/internal";
-import { LatencyHistogram, memoryBudget } from "@dt/rpc";
+import { LatencyHistogram, memoryBudget } from "@dt/rpc/internal";
 
 const INTERVAL_MS = 100;
 

@@ -1,5 +1,11 @@
-import { ServerError, mayUse, type ConfigProblem, type Trusted } from "@dt/cluster";
-import { describeCommand, identitySet, type DenialLog } from "@dt/cluster/internal";
+import { ServerError, type ConfigProblem } from "@dt/cluster";
+import {
+  mayUse,
+  type Trusted,
+  describeCommand,
+  identitySet,
+  type DenialLog,
+} from "@dt/cluster/internal";
 import type { RaftServer } from "@dt/raft";
 import {
   anonymousAuth,

@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { ClusterAcl, restoreBackup, saveBackup } from "@dt/cluster";
 import { offlineQueue } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";

@@ -3,7 +3,7 @@ import { appendFileSync, chownSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ClusterAcl } from "@dt/cluster";
 import { connect } from "@dt/mq";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { findProgram, needs, TIMEOUT_MS, type Requirement } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
 import { stringify } from "yaml";

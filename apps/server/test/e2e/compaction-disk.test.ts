@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { startNode } from "@dt/cluster";
 import { connect } from "@dt/mq";
 import { addBroker } from "@dt/mq/broker";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { expect, it } from "vitest";
 import { mountSmallDisk } from "./small-disk.ts";

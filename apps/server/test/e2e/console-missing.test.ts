@@ -1,4 +1,4 @@
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import { ServerProcess, writeConfig } from "./server-process.ts";

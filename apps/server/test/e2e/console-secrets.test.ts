@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { makeScramSecret } from "@dt/rpc";
 import { needs } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";

@@ -2,10 +2,12 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { startNode } from "@dt/cluster";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
-import { prepareCluster, readClusterFile, startCluster } from "../../src/index.ts";
+import { startCluster } from "../../src/index.ts";
+import { prepareCluster } from "../../src/local-cluster/start-cluster.ts";
+import { readClusterFile } from "../../src/local-cluster/cluster-file.ts";
 
 async function linesOf(program: string, ...args: readonly unknown[]): Promise<string[]> {
   const argv = [fileURLToPath(new URL(program, import.meta.url)), ...args.map(String)];

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { parse, stringify } from "yaml";
 import type { Cluster } from "../../src/index.ts";
 import { preparedCluster } from "./scratch.ts";

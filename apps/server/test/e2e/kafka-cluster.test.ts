@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { int32, openFrames, request, text } from "@dt/test-kit/kafka-frames";
 import { Admin } from "@platformatic/kafka";

@@ -1,15 +1,15 @@
 import { existsSync, readFileSync } from "node:fs";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { QUICK as QUICK_TIMING, TIMEOUT_MS } from "@dt/test-kit";
 import { type AtEnd, scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, expect, onTestFinished } from "vitest";
 import {
-  prepareCluster,
   startCluster,
   type Cluster,
   type ClusterOptions,
   type NodeSettings,
 } from "../../src/index.ts";
+import { prepareCluster } from "../../src/local-cluster/start-cluster.ts";
 
 /** Settings for tests that wait for elections. */
 export const QUICK: NodeSettings = { raft: QUICK_TIMING };

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { connect, defineService, serve } from "@dt/service";
 import { STEADY, TIMEOUT_MS, until } from "@dt/test-kit";
 import { expect, test } from "vitest";

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
 import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
 import { hasShortRevisions, moveRevisions, type TreeSurvey } from "@dt/kv/internal";
-import { encodeConfigPayload, type Member } from "@dt/raft";
+import type { Member } from "@dt/raft";
 import {
+  encodeConfigPayload,
   historyTerm,
   LOG_START_ID,
   NEW_HISTORY_LEVEL,

@@ -1,6 +1,6 @@
 import { crc32 } from "@dt/codec";
-import { scanRecords, type EntryBatch, type LogBase, type SnapshotMeta } from "@dt/raft";
-import { renewEntries } from "@dt/raft/internal";
+import type { EntryBatch, LogBase, SnapshotMeta } from "@dt/raft";
+import { scanRecords, renewEntries } from "@dt/raft/internal";
 
 const START: LogBase = { index: 0, term: 0, chain: 0 };
 

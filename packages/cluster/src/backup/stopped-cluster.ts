@@ -1,6 +1,6 @@
 import { messageOf } from "@dt/codec/internal";
 import type { KvStateMachine } from "@dt/kv";
-import { decodeConfigPayload } from "@dt/raft";
+import { decodeConfigPayload } from "@dt/raft/internal";
 import { LogError, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
 import { openReadOnly, type ReadOnlyView } from "@dt/raft-log-file/internal";
 import { argumentError, fileError } from "../errors.ts";

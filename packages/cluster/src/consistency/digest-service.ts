@@ -1,4 +1,5 @@
-import { digestPart, KvStateMachine } from "@dt/kv";
+import { KvStateMachine } from "@dt/kv";
+import { digestPart } from "@dt/kv/internal";
 import type { RaftServer } from "@dt/raft";
 import { addService, type CommandTable } from "@dt/rpc";
 import { REPLICA_COMMANDS } from "../commands.ts";

@@ -1,4 +1,5 @@
-import { digestNext, KvStateMachine, type PartDigest } from "@dt/kv";
+import { KvStateMachine } from "@dt/kv";
+import { digestNext, type PartDigest } from "@dt/kv/internal";
 import type { Member, RaftGroup, RaftServer, Logger } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
 import { connectToNode } from "../admin/node-reports.ts";

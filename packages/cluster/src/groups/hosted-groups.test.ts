@@ -1,5 +1,7 @@
-import { MemoryWitnessStore, RaftServer, resolveGroupOptions } from "@dt/raft";
-import { DataDirectory, resolveFileLogOptions } from "@dt/raft-log-file";
+import { RaftServer } from "@dt/raft";
+import { MemoryWitnessStore, resolveGroupOptions } from "@dt/raft/internal";
+import { DataDirectory } from "@dt/raft-log-file";
+import { resolveFileLogOptions } from "@dt/raft-log-file/internal";
 import { FaultyDisk } from "@dt/raft-log-file/testing";
 import { expect, onTestFinished, test } from "vitest";
 import type { GroupEntry } from "../metadata/group-entry.ts";

@@ -1,4 +1,4 @@
-import { resolveGroupOptions } from "@dt/raft";
+import { resolveGroupOptions } from "@dt/raft/internal";
 import { expect, test } from "vitest";
 import { groupOptionsOn } from "./group-limits.ts";
 

@@ -1,6 +1,7 @@
 import { definedFields } from "@dt/codec/internal";
 import type { GroupOptions, ResolvedGroupOptions } from "@dt/raft";
-import { DEFAULTS, type ServerOptions } from "@dt/rpc";
+import type { ServerOptions } from "@dt/rpc";
+import { DEFAULTS } from "@dt/rpc/internal";
 
 /** An upper bound for the headers of a frame and of the append message in it. */
 export const FRAME_OVERHEAD_BYTES = 4096;

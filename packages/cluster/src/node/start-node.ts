@@ -1,24 +1,19 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignore, warnOfUnknown, pickKnown } from "@dt/codec/internal";
-import {
-  addDirectoryCommands,
-  addKvCommands,
-  KvStateMachine,
-  onChange,
-  type KvResult,
-} from "@dt/kv";
+import { addKvCommands, KvStateMachine, onChange, type KvResult } from "@dt/kv";
+import { addDirectoryCommands } from "@dt/kv/internal";
 import {
   RaftServer,
-  resolveGroupOptions,
   type Logger,
   type RaftError,
   type RaftGroup,
   type ServedGroup,
   KNOWN_FEATURE_LEVEL,
 } from "@dt/raft";
-import { DiscardedEntryError, addLocateCommand } from "@dt/raft/internal";
-import { DataDirectory, resolveFileLogOptions } from "@dt/raft-log-file";
-import { DEFAULTS } from "@dt/rpc";
+import { resolveGroupOptions, DiscardedEntryError, addLocateCommand } from "@dt/raft/internal";
+import { DataDirectory } from "@dt/raft-log-file";
+import { resolveFileLogOptions } from "@dt/raft-log-file/internal";
+import { DEFAULTS } from "@dt/rpc/internal";
 import { AclAge } from "../acl/acl-age.ts";
 import { confirmAcl, isAclUnchanged } from "../acl/acl-changes.ts";
 import { ACL_ROOT } from "../acl/acl-entry.ts";

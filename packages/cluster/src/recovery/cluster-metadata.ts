@@ -1,13 +1,14 @@
 import { join } from "node:path";
 import { KvStateMachine } from "@dt/kv";
-import { decodeConfigPayload, EntryType, type Member } from "@dt/raft";
+import { EntryType, type Member } from "@dt/raft";
+import { decodeConfigPayload } from "@dt/raft/internal";
+import { inspectLog, type FileSystem } from "@dt/raft-log-file";
 import {
-  inspectLog,
   inspectSnapshots,
   readStoredSnapshot,
-  type FileSystem,
-} from "@dt/raft-log-file";
-import { openReadOnly, type ReadOnlyView } from "@dt/raft-log-file/internal";
+  openReadOnly,
+  type ReadOnlyView,
+} from "@dt/raft-log-file/internal";
 import { surveyTree, valuesIn } from "@dt/kv/internal";
 import { scanSnapshot } from "../backup/scan.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";

@@ -2,8 +2,6 @@ import { existsSync } from "node:fs";
 import { basename, dirname, sep } from "node:path";
 import { messageOf, settled } from "@dt/codec/internal";
 import {
-  decodeConfigPayload,
-  encodeConfigPayload,
   RaftError,
   type StateMachine,
   type ConfigEntry,
@@ -11,9 +9,9 @@ import {
   type LogState,
   type SnapshotMeta,
 } from "@dt/raft";
-import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
-import type { ReadOnlyView } from "@dt/raft-log-file/internal";
 import {
+  decodeConfigPayload,
+  encodeConfigPayload,
   canReplay,
   continues,
   firstIntact,
@@ -21,6 +19,8 @@ import {
   loadStore,
   replayLog,
 } from "@dt/raft/internal";
+import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
+import type { ReadOnlyView } from "@dt/raft-log-file/internal";
 import { backupParts, entriesOf, NO_SNAPSHOT } from "../backup/backup-service.ts";
 import type { BackupPart } from "../gen/backup.ts";
 import { replicaDirectory, STATE_FOLDER } from "../groups/replica-directory.ts";

@@ -9,7 +9,8 @@ import {
   type RaftServer,
 } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
-import { asyncHandler, ServiceError, Status, type PeerInfo, type RpcClient } from "@dt/rpc";
+import { ServiceError, Status, type PeerInfo, type RpcClient } from "@dt/rpc";
+import { asyncHandler } from "@dt/rpc/internal";
 import * as z from "zod";
 import { askNodes, connectToNode, connectWithin } from "../admin/node-reports.ts";
 import { callerOf, type AuditTrail } from "../audit/audit-trail.ts";

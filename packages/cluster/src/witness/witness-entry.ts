@@ -1,5 +1,6 @@
 import { ByteWriter } from "@dt/codec";
-import { NEW_WITNESS, type WitnessRecord, type WitnessKey } from "@dt/raft";
+import type { WitnessRecord, WitnessKey } from "@dt/raft";
+import { NEW_WITNESS } from "@dt/raft/internal";
 import { DIRECTORY_KINDS, encodeDelete, EntryKind } from "@dt/kv/internal";
 import type { WitnessWord } from "../gen/witness.ts";
 

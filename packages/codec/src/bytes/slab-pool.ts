@@ -21,9 +21,7 @@ export const SLAB_POOL_DEFAULTS: Readonly<Required<SlabPoolOptions>> = Object.fr
 });
 
 /** Validates the options and applies defaults. Throws DT_CODEC_OPTIONS listing every problem. */
-export function resolveSlabPoolOptions(
-  input: SlabPoolOptions,
-): Readonly<Required<SlabPoolOptions>> {
+function resolveSlabPoolOptions(input: SlabPoolOptions): Readonly<Required<SlabPoolOptions>> {
   return checkerOf("SlabPool").resolve(input, SLAB_POOL_DEFAULTS, {
     slabBytes: is.integer(1, 2 ** 30),
     maxFreeSlabs: is.integer(0, 2 ** 20),

@@ -1,7 +1,6 @@
-import { isUtf8 } from "node:buffer";
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../../test/code-of.ts";
-import { isValidUtf8, readUtf8, utf8Length, writeUtf8 } from "./utf8.ts";
+import { readUtf8, utf8Length, writeUtf8 } from "./utf8.ts";
 
 const texts = [
   "",
@@ -53,17 +52,7 @@ describe("invalid UTF-8", () => {
       const padding = "x".repeat(length);
       const buf = Buffer.concat([Buffer.from(padding), Buffer.from(bytes)]);
       expect(codeOf(() => readUtf8(buf, 0, buf.length))).toBe("DT_CODEC_UTF8");
-      expect(isValidUtf8(buf, 0, buf.length)).toBe(false);
       expect(readUtf8(buf, 0, padding.length)).toBe(padding);
-    }
-  });
-
-  it("is distinguished from valid UTF-8 at every split of a string", () => {
-    const buf = Buffer.from(texts.join(""));
-    for (let end = 0; end <= buf.length; end++) {
-      for (const start of [0, Math.max(0, end - 5)]) {
-        expect(isValidUtf8(buf, start, end)).toBe(isUtf8(buf.subarray(start, end)));
-      }
     }
   });
 });

@@ -88,13 +88,3 @@ function readShortAscii(buf: Buffer, start: number, end: number): string {
   }
   return text;
 }
-
-/** Whether buf[start, end) is well-formed UTF-8. */
-export function isValidUtf8(buf: Buffer, start: number, end: number): boolean {
-  let at = start;
-  const loopEnd = Math.min(end, start + LOOP_MAX_CHARS);
-  while (at < loopEnd && buf[at]! < 128) {
-    at++;
-  }
-  return at === end || isUtf8(buf.subarray(at, end));
-}

@@ -1,13 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import {
-  ByteReader,
-  ByteWriter,
-  readUint64,
-  utf8Length,
-  varintLength,
-  writeUint64,
-} from "@dt/codec";
+import { ByteReader, ByteWriter } from "@dt/codec";
+import { readUint64, utf8Length, varintLength, writeUint64 } from "@dt/codec/internal";
 
 interface Field {
   readonly kind: string;

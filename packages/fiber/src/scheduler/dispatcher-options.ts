@@ -27,7 +27,7 @@ export interface DispatcherOptions {
 export type ResolvedDispatcherOptions = Readonly<Required<DispatcherOptions>>;
 
 /** The default values of `DispatcherOptions`. */
-export const DISPATCHER_DEFAULTS = {
+const DISPATCHER_DEFAULTS = {
   turnBudget: 1000,
   bufferBytes: 64 * 1024,
   name: "dispatcher",

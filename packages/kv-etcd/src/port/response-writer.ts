@@ -1,7 +1,6 @@
 import { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
-import { memoryBudget } from "@dt/rpc";
-import { pace, Reservation } from "@dt/rpc/internal";
+import { memoryBudget, pace, Reservation } from "@dt/rpc/internal";
 import type protobuf from "protobufjs";
 import { budgetExhausted, EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import { writeJson } from "../protocol/json.ts";

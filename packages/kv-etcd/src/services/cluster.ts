@@ -1,5 +1,5 @@
 import { hasDefaultLimits, MAX_HISTORY_BYTES } from "@dt/kv/internal";
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import { EtcdError, GrpcStatus, NO_LEADER } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import type { EtcdStore } from "./store.ts";

@@ -1,6 +1,5 @@
 import type { KvClient, KvEntry, KvPage, ListOptions, SortField } from "@dt/kv";
-import { memoryBudget } from "@dt/rpc";
-import { pace, type Reservation } from "@dt/rpc/internal";
+import { memoryBudget, pace, type Reservation } from "@dt/rpc/internal";
 import { budgetExhausted, EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import {

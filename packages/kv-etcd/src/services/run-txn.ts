@@ -1,8 +1,7 @@
 // The store's transactions read only the current state, and return little. Other reads run separately, at a revision of
 // the history. They cannot be part of the log entry, because replicas retain different amounts of history.
 import { KvError, type KvClient, type TxnOperationResult, type TxnResult } from "@dt/kv";
-import { memoryBudget } from "@dt/rpc";
-import type { Reservation } from "@dt/rpc/internal";
+import { memoryBudget, type Reservation } from "@dt/rpc/internal";
 import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import { allHold } from "./comparison.ts";
 import { overlap, toSpan } from "./key-range.ts";

@@ -1,7 +1,6 @@
 import { addAbortListener } from "node:events";
 import type { KvClient, KvEvent, KvWatch } from "@dt/kv";
-import { memoryBudget } from "@dt/rpc";
-import { pace, Reservation } from "@dt/rpc/internal";
+import { memoryBudget, pace, Reservation } from "@dt/rpc/internal";
 import type { EtcdCaller } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, toEtcdError } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";

@@ -1,4 +1,5 @@
-import { ByteWriter, writeUint64 } from "@dt/codec";
+import { ByteWriter } from "@dt/codec";
+import { writeUint64 } from "@dt/codec/internal";
 import { writeEntry, writeNode } from "../command/entry.ts";
 import { encodeRangePage } from "../command/read/range.ts";
 import type { OperationFields, TxnFields } from "../command/txn/txn-fields.ts";

@@ -1,5 +1,5 @@
 // Hot path: per call. Client-side validation, and conversion of server rejections to KvError.
-import { readUint64 } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import type { RpcError } from "@dt/rpc";
 import type { CasExpectation } from "../command/write/cas.ts";
 import type { ValueInput } from "../command/key-field.ts";

@@ -1,4 +1,4 @@
-import { readUint64 } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import type { Responder } from "@dt/raft";
 import type { CommandTable } from "@dt/rpc";
 import type { GroupHandle } from "../server/group-handle.ts";

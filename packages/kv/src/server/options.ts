@@ -43,7 +43,7 @@ export interface KvServerOptions {
 export type ResolvedKvServerOptions = Readonly<Required<KvServerOptions>>;
 
 /** The defaults of `KvServerOptions`. */
-export const DEFAULT_KV_SERVER_OPTIONS: ResolvedKvServerOptions = Object.freeze({
+const DEFAULT_KV_SERVER_OPTIONS: ResolvedKvServerOptions = Object.freeze({
   maxListEntries: 1000,
   maxReplyBytes: 1 << 20,
   maxWatches: 250_000,

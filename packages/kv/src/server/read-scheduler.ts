@@ -1,7 +1,7 @@
 // Hot path: `serveRead`, per list and batch get. Bench: bench/handlers.bench.ts. No promises.
 import { failRequest, RaftError } from "@dt/raft";
-import { memoryBudget, Status, type IncomingRequest } from "@dt/rpc";
-import { Lane, scheduler } from "@dt/rpc/internal";
+import { Status, type IncomingRequest } from "@dt/rpc";
+import { memoryBudget, Lane, scheduler } from "@dt/rpc/internal";
 import { encodeRevision } from "../command/write/put.ts";
 import { Rejection, rejectionCode } from "../rejection.ts";
 import { rejectionReason } from "../rejection-reason.ts";

@@ -1,7 +1,6 @@
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
-import { memoryBudget } from "@dt/rpc";
-import { Reservation } from "@dt/rpc/internal";
+import { memoryBudget, Reservation } from "@dt/rpc/internal";
 import { checker } from "../errors.ts";
 import { hasDefaultLimits } from "../store/history/history-limits.ts";
 import type { Tree } from "../store/tree.ts";

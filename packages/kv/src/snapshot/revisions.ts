@@ -1,4 +1,4 @@
-import { readUint64, writeUint64 } from "@dt/codec";
+import { readUint64, writeUint64 } from "@dt/codec/internal";
 import { NEW_HISTORY_LEVEL } from "@dt/raft/internal";
 import { DIRECTORY_LEVEL } from "../command/numbers.ts";
 import { KvError } from "../errors.ts";

@@ -1,4 +1,5 @@
-import { ByteReader, readUint64 } from "@dt/codec";
+import { ByteReader } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import { readLimits } from "../command/keep.ts";
 import { KvError } from "../errors.ts";
 import { MAX_KEY_BYTES } from "../store/byte-key.ts";

@@ -1,4 +1,5 @@
-import { ByteWriter, writeUint64 } from "@dt/codec";
+import { ByteWriter } from "@dt/codec";
+import { writeUint64 } from "@dt/codec/internal";
 import type { SnapshotSource } from "@dt/raft";
 import { encodeLimits } from "../command/keep.ts";
 import { ROOT_KEY, type ByteKey } from "../store/byte-key.ts";

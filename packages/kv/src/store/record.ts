@@ -1,5 +1,5 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures.
-import { readUint64, writeUint64 } from "@dt/codec";
+import { readUint64, writeUint64 } from "@dt/codec/internal";
 
 /**
  * The record of a node, which is stored and sent to clients in the same big-endian layout:

@@ -7,8 +7,8 @@ import { ChangeBatch } from "./change-batch.ts";
 import { watchedKeysOf, type WatchedKey, type Watch } from "./watch.ts";
 import { WatchIndex } from "./watch-index.ts";
 import { Retention, type HistoryReader } from "./retention.ts";
-import { memoryBudget, type PeerInfo } from "@dt/rpc";
-import { Lane, scheduler } from "@dt/rpc/internal";
+import type { PeerInfo } from "@dt/rpc";
+import { memoryBudget, Lane, scheduler } from "@dt/rpc/internal";
 import { WatchScope } from "../command/watch/watch-request.ts";
 import { toByteKey, type ByteKey } from "../store/byte-key.ts";
 

@@ -1,7 +1,8 @@
 // Hot path: per message of a stream. Bench: bench/watch.bench.ts. No closures, no promises.
 import type { ByteWriter } from "@dt/codec";
 import { encodeBytes } from "@dt/codec/internal";
-import { memoryBudget, type Stream } from "@dt/rpc";
+import type { Stream } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import { MESSAGE_TORN } from "../command/watch/watch-message.ts";
 import type { MessageWriter } from "./message-writer.ts";
 

@@ -1,4 +1,5 @@
-import { ProcessClock, SIM_EPOCH_MS, SimNetwork, simulateStateMachine } from "@dt/raft/testing";
+import { ProcessClock, SimNetwork, simulateStateMachine } from "@dt/raft/testing";
+import { SIM_EPOCH_MS } from "@dt/raft/testing/internal";
 import { scheduler } from "@dt/rpc/internal";
 import type { EntryCursor } from "@dt/raft";
 import { RUN_FACTOR, SEED } from "@dt/test-kit";

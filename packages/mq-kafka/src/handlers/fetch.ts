@@ -1,7 +1,7 @@
 // Hot path: per fetch. Bench: apps/bench mq.
 import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { readUint64 } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import { MqCommand } from "@dt/mq";
 import { pace, type Reservation } from "@dt/rpc/internal";
 import {

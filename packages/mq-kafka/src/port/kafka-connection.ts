@@ -2,8 +2,7 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { asError } from "@dt/codec/internal";
-import { memoryBudget } from "@dt/rpc";
-import { pace, Reservation, readIntoMemory } from "@dt/rpc/internal";
+import { memoryBudget, pace, Reservation, readIntoMemory } from "@dt/rpc/internal";
 import {
   decodeLargeRequest,
   decodeRequest,

@@ -1,5 +1,6 @@
 // Hot path: per message. Bench: bench/batch.bench.ts. No closures, no promises, no views.
-import { ByteWriter, crc32c, utf8Length, writeUtf8 } from "@dt/codec";
+import { ByteWriter } from "@dt/codec";
+import { crc32c, utf8Length, writeUtf8 } from "@dt/codec/internal";
 import { MqError } from "../errors.ts";
 import { rejectionReason } from "../rejection.ts";
 import type { BatchCodec } from "./compression.ts";

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { BatchWriter, type RecordInput } from "./batch-writer.ts";
 import { checkBatch } from "./check-batch.ts";
 import { BatchCodecs } from "./compression.ts";
-import { crc32c } from "@dt/codec";
+import { crc32c } from "@dt/codec/internal";
 import { BATCH_HEADER_BYTES, BatchField } from "./layout.ts";
 import { readHeaders, RecordCursor } from "./record-cursor.ts";
 

@@ -1,6 +1,6 @@
 // Hot path: per batch, and per record of an uncompressed batch. Bench: bench/batch.bench.ts. No views.
 import type { RejectionCode } from "../rejection.ts";
-import { crc32c } from "@dt/codec";
+import { crc32c } from "@dt/codec/internal";
 import {
   BATCH_HEADER_BYTES,
   BatchField,

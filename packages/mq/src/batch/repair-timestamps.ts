@@ -1,4 +1,4 @@
-import { crc32c } from "@dt/codec";
+import { crc32c } from "@dt/codec/internal";
 import { BATCH_HEADER_BYTES, BatchField, codecOf, writeInt64 } from "./layout.ts";
 import { MAX_HEADERS, RecordCursor } from "./record-cursor.ts";
 

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { isPromise } from "@dt/codec/internal";
-import { parseTraceparent, RpcError, Status, type Span, type TracingOptions } from "@dt/rpc";
+import { RpcError, Status, type Span, type TracingOptions } from "@dt/rpc";
+import { parseTraceparent } from "@dt/rpc/internal";
 import { MqCommand } from "../command/numbers.ts";
 import { setTraceparent, type ReceivedMessage } from "./consumer/received-message.ts";
 import { isBytesInput, type Message, type MessageInput } from "./producer/message.ts";

@@ -1,4 +1,5 @@
-import { readUint64, type ByteWriter } from "@dt/codec";
+import type { ByteWriter } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import { MqError } from "../errors.ts";
 
 /** The offset range and size of a partition. */

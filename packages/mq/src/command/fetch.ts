@@ -1,5 +1,6 @@
 // Hot path: per fetched batch. Bench: apps/bench mq. No closures, no promises.
-import { readUint64, type ByteWriter } from "@dt/codec";
+import type { ByteWriter } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import { BatchField, BROKER_FIELDS_BYTES } from "../batch/layout.ts";
 import { MqError } from "../errors.ts";
 

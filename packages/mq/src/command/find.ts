@@ -1,4 +1,5 @@
-import { readUint64, type ByteWriter } from "@dt/codec";
+import type { ByteWriter } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 
 /** A position in a partition: its first message, its end, or the first message at or after a timestamp. */
 export type SeekTarget = "earliest" | "latest" | { readonly timestampMs: number };

@@ -1,4 +1,5 @@
-import { readUint64, type ByteWriter } from "@dt/codec";
+import type { ByteWriter } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import { BATCH_HEADER_BYTES, BatchField } from "../batch/layout.ts";
 import { MqError } from "../errors.ts";
 

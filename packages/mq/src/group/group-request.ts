@@ -29,13 +29,6 @@ export interface HeartbeatRequest {
 
 export type { Shares } from "./consumer-group.ts";
 
-export interface CommitRequest {
-  readonly group: string;
-  /** Empty for a commit from outside the group. */
-  readonly memberId: string;
-  readonly positions: readonly (readonly [PartitionName, GroupPosition])[];
-}
-
 export interface CommitReply {
   readonly refused: readonly PartitionName[];
 }

@@ -1,5 +1,5 @@
-import { readUint64, writeUint64, type ByteReader, type ByteWriter } from "@dt/codec";
-import { bisect } from "@dt/codec/internal";
+import type { ByteReader, ByteWriter } from "@dt/codec";
+import { readUint64, writeUint64, bisect } from "@dt/codec/internal";
 import type { EntryCursor } from "@dt/raft";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
 

@@ -1,5 +1,5 @@
 // Hot path: per batch. Bench: apps/bench mq. No closures, no promises, no views.
-import { readUint64 } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { historyTerm, type HistoryStart } from "@dt/raft/internal";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";

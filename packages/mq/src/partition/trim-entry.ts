@@ -1,4 +1,4 @@
-import { readUint64, writeUint64 } from "@dt/codec";
+import { readUint64, writeUint64 } from "@dt/codec/internal";
 import type { OffsetIndexEntry } from "./offset-index.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { recordTimestamp } from "@dt/raft";
+import { recordTimestamp } from "@dt/raft/internal";
 import { recordCount } from "../batch/layout.ts";
 import { EntryKind } from "../command/numbers.ts";
 import type { OffsetIndexEntry } from "../partition/offset-index.ts";

@@ -1,8 +1,7 @@
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
 import { ignore } from "@dt/codec/internal";
-import { memoryBudget } from "@dt/rpc";
-import { Reservation } from "@dt/rpc/internal";
+import { memoryBudget, Reservation } from "@dt/rpc/internal";
 import { builtInDecompress } from "../batch/compression.ts";
 import { BATCH_HEADER_BYTES, codecOf, MAX_UNPACKED_BYTES, recordCount } from "../batch/layout.ts";
 import { lz4Slices } from "../batch/read-lz4.ts";

@@ -1,5 +1,5 @@
-import { crc32c } from "@dt/codec";
-import { memoryBudget } from "@dt/rpc";
+import { crc32c } from "@dt/codec/internal";
+import { memoryBudget } from "@dt/rpc/internal";
 import { RUN_FACTOR } from "@dt/test-kit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";

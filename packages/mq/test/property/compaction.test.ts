@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { crc32c, writeUint64 } from "@dt/codec";
+import { crc32c, writeUint64 } from "@dt/codec/internal";
 import type { GroupEntry } from "@dt/raft";
 import { expect, it } from "vitest";
 import { BatchWriter } from "../../src/batch/batch-writer.ts";

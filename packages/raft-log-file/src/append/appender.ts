@@ -1,5 +1,6 @@
 // Hot path: per write. Bench: bench/append.bench.ts. No promises.
-import { recordLength, storedBytes, type EntryBatch, type Write } from "@dt/raft";
+import type { EntryBatch, Write } from "@dt/raft";
+import { recordLength, storedBytes } from "@dt/raft/internal";
 import type { Done } from "../fs/file-system.ts";
 import type { FlushListener } from "./current-segment.ts";
 import { FlushStager } from "./flush-stager.ts";

@@ -1,5 +1,6 @@
 // Hot path: per write. No closures, no promises.
-import { type EntryBatch, recordLength, sliceBatch, storedBytes } from "@dt/raft";
+import type { EntryBatch } from "@dt/raft";
+import { recordLength, sliceBatch, storedBytes } from "@dt/raft/internal";
 import type { FlushBuffer } from "./flush-buffer.ts";
 import { LogError } from "../log-error.ts";
 import type { QueuedWrite, WriteQueue } from "./write-queue.ts";

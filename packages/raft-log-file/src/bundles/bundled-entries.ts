@@ -1,5 +1,5 @@
+import type { EntryBatch } from "@dt/raft";
 import {
-  type EntryBatch,
   RECORD_ALIGNMENT,
   RECORD_HEADER_BYTES,
   recordHeaderCrc,
@@ -7,7 +7,7 @@ import {
   recordTerm,
   scanRecords,
   storedBytes,
-} from "@dt/raft";
+} from "@dt/raft/internal";
 import type { LostEnd } from "../journal/damage-mark.ts";
 
 const ITEM_HEAD_BYTES = 28;

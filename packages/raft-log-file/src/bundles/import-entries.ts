@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { errorCodeOf } from "@dt/codec/internal";
-import { type EntryBatch, sliceBatch } from "@dt/raft";
+import type { EntryBatch } from "@dt/raft";
+import { sliceBatch } from "@dt/raft/internal";
 import { NEXT_NAME, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import { removeIfThere, syncFile, withFile } from "../fs/file-io.ts";

@@ -8,7 +8,7 @@ import {
   recordLength,
   recordPayloadCrc,
   storedBytes,
-} from "@dt/raft";
+} from "@dt/raft/internal";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import { readSmallFile } from "../fs/file-io.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { EntryMaker, store } from "../../test/entry-maker.ts";
-import { FaultyDisk, NOTHING_SURVIVES } from "../testing/index.ts";
+import { FaultyDisk } from "../testing/index.ts";
+import { NOTHING_SURVIVES } from "../testing/crash-choices.ts";
 import { DataDirectory, type DataDirectoryDeps } from "./data-directory.ts";
 import type { DirectoryLog } from "./directory-log.ts";
 

@@ -1,5 +1,5 @@
-import { crc32, readUint64, writeUint64 } from "@dt/codec";
-import { unlessMissing } from "@dt/codec/internal";
+import { crc32 } from "@dt/codec";
+import { readUint64, writeUint64, unlessMissing } from "@dt/codec/internal";
 import type { HeardCommit } from "@dt/raft";
 import { join } from "node:path";
 import { readInto, readSmallFile, removeIfThere, writeFrom } from "../fs/file-io.ts";

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { FaultyDisk, NOTHING_SURVIVES } from "../testing/index.ts";
+import { FaultyDisk } from "../testing/index.ts";
+import { NOTHING_SURVIVES } from "../testing/crash-choices.ts";
 import { INITIAL_STATUS, type Status } from "../format/status-slot.ts";
 import { StatusFile } from "./status-file.ts";
 

@@ -1,6 +1,6 @@
 // Hot path: per flush. No closures, no promises.
-import { crc32, readUint64, writeUint64 } from "@dt/codec";
-import { writeInt32 } from "@dt/codec/internal";
+import { crc32 } from "@dt/codec";
+import { readUint64, writeUint64, writeInt32 } from "@dt/codec/internal";
 
 /**
  * Every flush, which is one write and one sync, starts with a frame:

@@ -1,6 +1,6 @@
 // Hot path: per journal batch. Bench: dt bench log --groups 100.
-import { crc32, readUint64, writeUint64 } from "@dt/codec";
-import { writeInt32 } from "@dt/codec/internal";
+import { crc32 } from "@dt/codec";
+import { readUint64, writeUint64, writeInt32 } from "@dt/codec/internal";
 import { checkVersion, STORE_ID_BYTES } from "./log-identity.ts";
 import { SALT_BYTES } from "./segment-header.ts";
 

@@ -1,4 +1,5 @@
-import { crc32, readUint64, writeUint64 } from "@dt/codec";
+import { crc32 } from "@dt/codec";
+import { readUint64, writeUint64 } from "@dt/codec/internal";
 import { LogError } from "../log-error.ts";
 import { checkVersion, STORE_ID_BYTES } from "./log-identity.ts";
 

@@ -1,4 +1,5 @@
-import { crc32, writeUint64 } from "@dt/codec";
+import { crc32 } from "@dt/codec";
+import { writeUint64 } from "@dt/codec/internal";
 
 /** The content size of every snapshot block except the last. */
 export const BLOCK_CONTENT_BYTES = 64 << 10;

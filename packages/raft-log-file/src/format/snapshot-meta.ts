@@ -1,4 +1,5 @@
-import { crc32, readUint64, writeUint64 } from "@dt/codec";
+import { crc32 } from "@dt/codec";
+import { readUint64, writeUint64 } from "@dt/codec/internal";
 import type { SnapshotMeta } from "@dt/raft";
 import { checkVersion, type LogIdentity, STORE_ID_BYTES } from "./log-identity.ts";
 import { SALT_BYTES } from "./segment-header.ts";

@@ -1,6 +1,6 @@
 import { basename, dirname, resolve } from "node:path";
+import type { EntryBatch } from "@dt/raft";
 import {
-  type EntryBatch,
   RECORD_HEADER_BYTES,
   recordBizType,
   recordHeaderCrc,
@@ -8,7 +8,7 @@ import {
   recordTimestamp,
   recordType,
   storedBytes,
-} from "@dt/raft";
+} from "@dt/raft/internal";
 import type { FileSystem } from "../fs/file-system.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { durableFiles } from "./durable-files.ts";

@@ -13,7 +13,7 @@ import { FileSnapshotReader } from "../snapshot/snapshot-reader.ts";
 import { requireIdentity } from "./read-only-view.ts";
 
 /** A stored snapshot and its location. */
-export interface InspectedSnapshot {
+interface InspectedSnapshot {
   readonly groupId: number;
   readonly meta: SnapshotMeta;
   /** The snapshot's own directory. */

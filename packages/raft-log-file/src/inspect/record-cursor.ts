@@ -1,11 +1,6 @@
 // Hot path: per record of a comparison. Only one promise per flush.
-import {
-  type EntryBatch,
-  RECORD_HEADER_BYTES,
-  recordHeaderCrc,
-  recordLength,
-  storedBytes,
-} from "@dt/raft";
+import type { EntryBatch } from "@dt/raft";
+import { RECORD_HEADER_BYTES, recordHeaderCrc, recordLength, storedBytes } from "@dt/raft/internal";
 import type { FileSystem } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
 import { type ScannedBatch, scanLog } from "./scan-log.ts";

@@ -1,4 +1,5 @@
-import { sliceBatch, type EntryBatch } from "@dt/raft";
+import type { EntryBatch } from "@dt/raft";
+import { sliceBatch } from "@dt/raft/internal";
 import { join } from "node:path";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";

@@ -1,3 +1,4 @@
+import type { EntryBatch } from "@dt/raft";
 import {
   recordHeaderCrc,
   recordTerm,
@@ -5,9 +6,9 @@ import {
   recordLength,
   recordTimestamp,
   storedBytes,
-  type EntryBatch,
-} from "@dt/raft";
-import { isUnreadable, BatchMemory } from "@dt/raft/internal";
+  isUnreadable,
+  BatchMemory,
+} from "@dt/raft/internal";
 import { readInto } from "../fs/file-io.ts";
 import { LogError } from "../log-error.ts";
 import { corrupt, reindex } from "../recover/recover-segment.ts";

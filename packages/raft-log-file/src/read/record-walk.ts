@@ -6,7 +6,7 @@ import {
   recordIndex,
   recordLength,
   storedBytes,
-} from "@dt/raft";
+} from "@dt/raft/internal";
 import { FRAME_BYTES, FRAME_MARKER } from "../format/flush-frame.ts";
 import type { IndexPoint } from "../segment/segment-index.ts";
 

@@ -1,6 +1,7 @@
 // When all gaps are filled, the corrupt bytes are copied to `.broken` files. The segment is then rewritten to `next.tmp`
 // with a new salt and without the recycled flag, synced and renamed.
-import { type EntryBatch, sliceBatch } from "@dt/raft";
+import type { EntryBatch } from "@dt/raft";
+import { sliceBatch } from "@dt/raft/internal";
 import { basename, dirname, join } from "node:path";
 import { BROKEN_SUFFIX, NEXT_NAME } from "../directory/log-directory.ts";
 import { readInto, removeIfThere, syncFile, writeFrom, createSynced } from "../fs/file-io.ts";

@@ -1,4 +1,4 @@
-import { recordOffset, scanRecords, sliceBatch } from "@dt/raft";
+import { recordOffset, scanRecords, sliceBatch } from "@dt/raft/internal";
 import { readInto } from "../fs/file-io.ts";
 import type { StoredFile } from "../fs/file-system.ts";
 import type { IndexHint } from "../format/index-hint.ts";

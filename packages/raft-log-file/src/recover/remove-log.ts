@@ -1,5 +1,6 @@
 import { unlessMissing } from "@dt/codec/internal";
-import { laterEnd, type RemovedEnd } from "@dt/raft";
+import type { RemovedEnd } from "@dt/raft";
+import { laterEnd } from "@dt/raft/internal";
 import {
   ensureDirectory,
   listSegments,

@@ -1,4 +1,5 @@
-import { type EntryBatch, scanRecords } from "@dt/raft";
+import type { EntryBatch } from "@dt/raft";
+import { scanRecords } from "@dt/raft/internal";
 import { readInto } from "../fs/file-io.ts";
 import type { ReadableFile } from "../fs/file-system.ts";
 import {

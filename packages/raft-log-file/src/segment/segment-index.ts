@@ -1,11 +1,6 @@
 import { bisect } from "@dt/codec/internal";
-import {
-  type EntryBatch,
-  recordHeaderCrc,
-  recordLength,
-  recordTimestamp,
-  storedBytes,
-} from "@dt/raft";
+import type { EntryBatch } from "@dt/raft";
+import { recordHeaderCrc, recordLength, recordTimestamp, storedBytes } from "@dt/raft/internal";
 
 /** The position of an entry's record in a segment. */
 export interface IndexPoint {

@@ -1,14 +1,11 @@
+import { type ConfigEntry, type EntryBatch, EntryType, type TermRun } from "@dt/raft";
 import {
-  type ConfigEntry,
-  type EntryBatch,
-  EntryType,
   RECORD_HEADER_BYTES,
   recordLength,
   recordTimestamp,
   recordType,
   storedBytes,
-  type TermRun,
-} from "@dt/raft";
+} from "@dt/raft/internal";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { IndexHint } from "../format/index-hint.ts";

@@ -13,7 +13,7 @@ export interface SnapshotStoreOptions {
 export type ResolvedSnapshotStoreOptions = Readonly<Required<SnapshotStoreOptions>>;
 
 /** The default snapshot store options. */
-export const DEFAULT_SNAPSHOT_STORE_OPTIONS: ResolvedSnapshotStoreOptions = Object.freeze({
+const DEFAULT_SNAPSHOT_STORE_OPTIONS: ResolvedSnapshotStoreOptions = Object.freeze({
   retain: 1_000_000,
   maxWriters: 4,
 });

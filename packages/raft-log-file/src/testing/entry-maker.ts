@@ -4,12 +4,11 @@ import {
   type EntryBatch,
   EntryType,
   type HardState,
-  INITIAL_CHAIN,
   type LogBase,
   type RaftLog,
-  recordHeaderCrc,
   type Write,
 } from "@dt/raft";
+import { INITIAL_CHAIN, recordHeaderCrc } from "@dt/raft/internal";
 
 /** Generates consecutive entries and remembers their records. */
 export class EntryMaker {

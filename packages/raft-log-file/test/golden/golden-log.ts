@@ -1,16 +1,12 @@
+import { BatchBuilder, type EntryBatch, EntryType, type HardState, type LogState } from "@dt/raft";
 import {
-  BatchBuilder,
-  type EntryBatch,
-  EntryType,
-  type HardState,
-  type LogState,
   recordBizType,
   recordIndex,
   recordLength,
   recordTerm,
   recordType,
   storedBytes,
-} from "@dt/raft";
+} from "@dt/raft/internal";
 import { createHash } from "node:crypto";
 import type { DataDirectory } from "../../src/directory/data-directory.ts";
 import type { FileLog } from "../../src/file-log.ts";

@@ -1,6 +1,6 @@
 // Hot path: per entry. No closures, no promises, no views.
-import { crc32, readUint64, writeUint64 } from "@dt/codec";
-import { writeInt32 } from "@dt/codec/internal";
+import { crc32 } from "@dt/codec";
+import { readUint64, writeUint64, writeInt32 } from "@dt/codec/internal";
 
 /**
  * The size of a log record's header. Records have the same layout on the wire and on disk. Integers are big-endian.

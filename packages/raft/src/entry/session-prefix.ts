@@ -1,4 +1,4 @@
-import { readUint64, writeUint64 } from "@dt/codec";
+import { readUint64, writeUint64 } from "@dt/codec/internal";
 
 /**
  * The payload of a SESSION entry, big-endian. An entry that opens a session (left) ends with

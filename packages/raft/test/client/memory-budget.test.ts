@@ -1,4 +1,4 @@
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { rejectExcessClient } from "../../src/transport/handshake/client-limit.ts";

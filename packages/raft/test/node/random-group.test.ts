@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { type ClientCall, runMix, SimGroups } from "../../testing/index.ts";
+import { type ClientCall, SimGroups } from "../../testing/index.ts";
+import { runMix } from "../../testing/random/run-mix.ts";
 
 const RUNS = Number(process.env["SIM_RUNS"] ?? 30);
 

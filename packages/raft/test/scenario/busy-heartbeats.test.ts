@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { InputKind } from "../../src/core/input.ts";
 import { MessageKind } from "../../src/core/message.ts";
-import { GOOD_LINK, SimCluster } from "../../testing/index.ts";
+import { SimCluster } from "../../testing/index.ts";
+import { GOOD_LINK } from "../../testing/sim/network/sim-network.ts";
 import { ledByFirst, messages } from "./cluster.test.kit.ts";
 
 test("a busy group sends a third of the heartbeats without delaying its last commit", () => {

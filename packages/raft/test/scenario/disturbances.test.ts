@@ -1,6 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { Role } from "../../src/core/output.ts";
-import { GOOD_LINK, preloadedLog, SimCluster, type SimNode } from "../../testing/index.ts";
+import { SimCluster, type SimNode } from "../../testing/index.ts";
+import { GOOD_LINK } from "../../testing/sim/network/sim-network.ts";
+import { preloadedLog } from "../../testing/sim/disk/preloaded-log.ts";
 import { APPENDS, forSeeds, ledByFirst, messages, writeEach } from "./cluster.test.kit.ts";
 
 function others(cluster: SimCluster, node: SimNode): number[] {

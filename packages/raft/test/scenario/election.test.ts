@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { MessageKind } from "../../src/core/message.ts";
 import { EntryType, recordTerm, recordType } from "../../src/entry/record.ts";
-import { preloadedLog, SimCluster } from "../../testing/index.ts";
+import { SimCluster } from "../../testing/index.ts";
+import { preloadedLog } from "../../testing/sim/disk/preloaded-log.ts";
 import { forSeeds, messages, VOTES } from "./cluster.test.kit.ts";
 
 test("E1 five fresh nodes elect one leader that opens its term with a no-op", () => {

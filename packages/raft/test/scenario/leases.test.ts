@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { Role } from "../../src/core/output.ts";
-import { type ClientCall, SimCluster, SimFailure } from "../../testing/index.ts";
+import { type ClientCall, SimCluster } from "../../testing/index.ts";
+import { SimFailure } from "../../testing/sim/runtime/sim-failure.ts";
 import { APPEND_REPLIES, forSeeds, messages } from "./cluster.test.kit.ts";
 import { prepare } from "./members.test.kit.ts";
 

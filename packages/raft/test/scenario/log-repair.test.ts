@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type Append, type Message, MessageKind, type NodeId } from "../../src/core/message.ts";
-import { preloadedLog, SimCluster } from "../../testing/index.ts";
+import { SimCluster } from "../../testing/index.ts";
+import { preloadedLog } from "../../testing/sim/disk/preloaded-log.ts";
 import { APPENDS, forSeeds, ledByFirst, messages } from "./cluster.test.kit.ts";
 
 describe("R1 the logs of figure 7 of the Raft paper", () => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { GOOD_LINK, SimCluster } from "../../testing/index.ts";
+import { SimCluster } from "../../testing/index.ts";
+import { GOOD_LINK } from "../../testing/sim/network/sim-network.ts";
 import { forSeeds } from "./cluster.test.kit.ts";
 import { changeByObserving, hasMembers, prepare, SteadyWriter } from "./members.test.kit.ts";
 

@@ -1,12 +1,8 @@
 import { InputKind } from "../../src/core/input.ts";
 import { type Message, MessageKind } from "../../src/core/message.ts";
-import {
-  describeRole,
-  preloadedLog,
-  SimCluster,
-  type SimNode,
-  type StoredLog,
-} from "../../testing/index.ts";
+import { SimCluster, type SimNode, type StoredLog } from "../../testing/index.ts";
+import { describeRole } from "../../testing/sim/describe.ts";
+import { preloadedLog } from "../../testing/sim/disk/preloaded-log.ts";
 import { prepare } from "./members.test.kit.ts";
 
 /** A script command and its expected transcript. */

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { type Message, MessageKind, type NodeId } from "../../src/core/message.ts";
 import { Role } from "../../src/core/output.ts";
-import { preloadedLog, SimCluster } from "../../testing/index.ts";
+import { SimCluster } from "../../testing/index.ts";
+import { preloadedLog } from "../../testing/sim/disk/preloaded-log.ts";
 import { messages, VOTES } from "./cluster.test.kit.ts";
 
 const WITHOUT_PRE_VOTE = { preVote: false };

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { runMix, runRandom } from "../../testing/index.ts";
+import { runMix } from "../../testing/random/run-mix.ts";
+import { runRandom } from "../../testing/random/random-run.ts";
 
 // A heartbeat of an earlier term reaches a voter late, and the reply carries the current term. The
 // sender is leader again and must not count that reply for its new term.

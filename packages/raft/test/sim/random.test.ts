@@ -1,11 +1,7 @@
 import { expect, test } from "vitest";
-import {
-  FOCUSES,
-  isRejection,
-  runRandom,
-  type RunOptions,
-  type RunReport,
-} from "../../testing/index.ts";
+import { FOCUSES, type RunOptions } from "../../testing/index.ts";
+import { isRejection } from "../../testing/sim/runtime/sim-failure.ts";
+import { runRandom, type RunReport } from "../../testing/random/random-run.ts";
 
 /** Seeds start at 1. The default takes about 12 seconds on one core. */
 const DEFAULT_RUNS = 300;

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
-import { runRandom, SimCluster, SimFailure } from "../../testing/index.ts";
+import { SimCluster } from "../../testing/index.ts";
+import { runRandom } from "../../testing/random/random-run.ts";
+import { SimFailure } from "../../testing/sim/runtime/sim-failure.ts";
 
 test("a seed replays to the same trace, and another seed does not", () => {
   const first = runRandom(7);

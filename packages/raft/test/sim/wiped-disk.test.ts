@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { runRandom, SimCluster, type SimNode } from "../../testing/index.ts";
+import { SimCluster, type SimNode } from "../../testing/index.ts";
+import { runRandom } from "../../testing/random/random-run.ts";
 
 /** A group of three in which one follower has restarted with a wiped disk. */
 function wipeOne(): { cluster: SimCluster; leader: SimNode; wiped: SimNode; other: SimNode } {

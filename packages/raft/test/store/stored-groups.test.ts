@@ -1,12 +1,12 @@
 import { describe, expect, test, vi } from "vitest";
 import {
-  decodeConfigPayload,
   type GroupOptions,
   MemoryLog,
   MessageKind,
   RaftError,
   storedConfig,
 } from "../../src/index.ts";
+import { decodeConfigPayload } from "../../src/entry/config-payload.ts";
 import {
   decodePosition,
   encodePosition,

@@ -19,7 +19,7 @@ export interface GroupFaultParts {
   readonly electionMs: number;
   /** Null if no membership changes or leadership transfers are requested. */
   readonly changes: MemberChanges | null;
-  /** The size of the wall clock jumps that expire sessions; 0 = none. */
+  /** The size of the frequent jumps of all wall clocks, which age the sessions; 0 = none. */
   readonly jumpMs: number;
   /** Members are upgraded to the current feature level on restart, and one wall clock jumps. */
   readonly hasLevels: boolean;
@@ -48,6 +48,20 @@ export class GroupFaults {
 
   constructor(parts: GroupFaultParts) {
     this.#parts = parts;
+    if (parts.jumpMs > 0) {
+      this.#jumpLater();
+    }
+  }
+
+  /** Each entry ages a session by a limited time, so one large jump would expire none. */
+  #jumpLater(): void {
+    const { queue, members, electionMs, jumpMs } = this.#parts;
+    queue.after(electionMs / 50, () => {
+      if (!this.#isCalm) {
+        members.forEach((member) => member.clock.jumpWall(jumpMs));
+        this.#jumpLater();
+      }
+    });
   }
 
   /** Schedules faults at random intervals. */
@@ -128,17 +142,13 @@ export class GroupFaults {
 
   /** May inject one of the optional faults. Returns whether it did. */
   #strikeOtherwise(): boolean {
-    const { mixRandom: random, members, changes, jumpMs, hasLevels, hasRemovals } = this.#parts;
+    const { mixRandom: random, members, changes, hasLevels, hasRemovals } = this.#parts;
     if (hasRemovals && random.chance(0.4)) {
       this.#remove(random.pick(members));
       return true;
     }
     if (hasLevels && random.chance(0.4)) {
       members[0]?.clock.jumpWall(random.pick([5 * HOUR_MS, -7 * HOUR_MS, TO_2099_MS, -TO_2099_MS]));
-      return true;
-    }
-    if (jumpMs > 0 && random.chance(0.1)) {
-      members.forEach((member) => member.clock.jumpWall(jumpMs));
       return true;
     }
     if (changes !== null && random.chance(0.6)) {

@@ -44,7 +44,7 @@ export function onSimDisk({ queue, random, syncMaxMs }: StorageParts): MemberSto
 }
 
 /** A `SimDisk` as a member's storage. */
-export class SimDiskStorage implements MemberStorage {
+class SimDiskStorage implements MemberStorage {
   readonly #disk: SimDisk;
 
   constructor(disk: SimDisk) {

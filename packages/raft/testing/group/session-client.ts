@@ -54,7 +54,9 @@ export class SessionClient {
 
   #scheduleNext(): void {
     const { queue, random, electionMs } = this.#parts;
-    queue.after(random.between(0, electionMs / 2), () => {
+    // A long pause lets the session expire.
+    const pauseMs = random.chance(0.03) ? 12 * electionMs : random.between(0, electionMs / 2);
+    queue.after(pauseMs, () => {
       if (this.#isStopped) {
         return;
       }

@@ -23,9 +23,9 @@ import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { Identity, PeerInfo, PeerLimits, Rejection } from "./peer.ts";
 
 /** The major protocol version. A peer with a different one is rejected. */
-export const PROTOCOL_MAJOR = 1;
+const PROTOCOL_MAJOR = 1;
 /** The minor protocol version. Two peers use the lower of theirs. */
-export const PROTOCOL_MINOR = 0;
+const PROTOCOL_MINOR = 0;
 
 /** "DTRP" */
 const MAGIC = 0x4454_5250;

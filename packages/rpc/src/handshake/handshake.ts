@@ -18,10 +18,7 @@ const MAX_HANDSHAKE_BYTES = 64 * 1024;
 /** How long a socket stays open after it was evicted by `maxHandshakes`. */
 const ABORT_LINGER_MS = 10;
 
-/** Accepts or rejects a peer after it has sent its Hello and authenticated. Only null accepts it. */
-export type OnHandshake = (peer: PeerInfo) => Rejection | null;
-
-/** An OnHandshake that may return a promise. The peer waits for it, up to the handshake timeout. */
+/** Accepts or rejects a peer after it has sent its Hello and authenticated. Only null accepts it. The peer waits for a promise, up to the handshake timeout. */
 export type AsyncOnHandshake = (peer: PeerInfo) => Rejection | null | Promise<Rejection | null>;
 
 export function acceptEveryone(): null {

@@ -1,4 +1,5 @@
-import { crc32, readUint64, readUtf8, utf8Length, type ByteWriter } from "@dt/codec";
+import { crc32, type ByteWriter } from "@dt/codec";
+import { readUint64, readUtf8, utf8Length } from "@dt/codec/internal";
 import { Kind } from "../wire/frame.ts";
 import { decodeMetadata, type Metadata } from "../wire/metadata.ts";
 

@@ -1,7 +1,7 @@
 // Hot path while recording: per request and response. No closures, no promises per message.
 import { open, type FileHandle } from "node:fs/promises";
-import { ByteWriter, utf8Length } from "@dt/codec";
-import { is, isError, warnOfUnknown } from "@dt/codec/internal";
+import { ByteWriter } from "@dt/codec";
+import { utf8Length, is, isError, warnOfUnknown } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { Kind, remainingMicros } from "../wire/frame.ts";
 import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame.ts";

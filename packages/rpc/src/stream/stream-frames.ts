@@ -1,5 +1,5 @@
 // Hot path: per message of a stream. Bench: bench/stream.bench.ts. No closures, no promises.
-import { utf8Length } from "@dt/codec";
+import { utf8Length } from "@dt/codec/internal";
 import { Command, ONE_WAY_BYTE } from "../wire/frame.ts";
 import { Status, statusFromWire } from "../wire/status.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";

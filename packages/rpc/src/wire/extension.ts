@@ -1,4 +1,5 @@
-import { readUtf8, utf8Length, type ByteWriter } from "@dt/codec";
+import type { ByteWriter } from "@dt/codec";
+import { readUtf8, utf8Length } from "@dt/codec/internal";
 import { TRACEPARENT_BYTES, readTraceparent } from "./traceparent.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { RUN_FACTOR, until } from "@dt/test-kit";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { memoryBudget } from "../../src/index.ts";
+import { memoryBudget } from "../../src/memory-budget.ts";
 import { HEADER_BYTES } from "../../src/wire/frame.ts";
 import { ECHO } from "../support/bodies.ts";
 import { rawClient, type RawPeer } from "../support/raw-peer.ts";

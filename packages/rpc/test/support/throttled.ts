@@ -1,6 +1,7 @@
 import { until } from "@dt/test-kit";
 import { onTestFinished } from "vitest";
-import { memoryBudget, type ServerOptions } from "../../src/index.ts";
+import type { ServerOptions } from "../../src/index.ts";
+import { memoryBudget } from "../../src/memory-budget.ts";
 import { HEADER_BYTES, REQUEST_BYTE, writeHeader } from "../../src/wire/frame.ts";
 import { startServer } from "./pair.ts";
 

@@ -1,11 +1,6 @@
 import type { RaftGroup, StateMachine } from "@dt/raft";
-import {
-  type SimRandom,
-  type SimulatedCluster,
-  simulateStateMachine,
-  type SimulationDriver,
-  type SimulationReport,
-} from "@dt/raft/testing";
+import { type SimRandom, simulateStateMachine, type SimulationReport } from "@dt/raft/testing";
+import type { SimulatedCluster, SimulationDriver } from "@dt/raft/testing/internal";
 import type { Method, ReplicatedService } from "../definition/service.ts";
 import { checker } from "../errors.ts";
 import { Fit } from "../replica/capabilities.ts";

@@ -1,6 +1,7 @@
 import { isPromise } from "@dt/codec/internal";
 import { RaftError, type SessionKey, type StateMachine } from "@dt/raft";
-import type { SimRandom, SimulatedCluster } from "@dt/raft/testing";
+import type { SimRandom } from "@dt/raft/testing";
+import type { SimulatedCluster } from "@dt/raft/testing/internal";
 import { ServiceError } from "@dt/rpc";
 import { ReadMode } from "../definition/description.ts";
 import { encodeValue } from "../definition/values.ts";

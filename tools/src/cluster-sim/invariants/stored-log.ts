@@ -1,4 +1,5 @@
-import { recordIndex, recordLength, storedBytes, type LogState, type Write } from "@dt/raft";
+import type { LogState, Write } from "@dt/raft";
+import { recordIndex, recordLength, storedBytes } from "@dt/raft/internal";
 import { DATA_DIR } from "../cluster/machine.ts";
 import type { Disk } from "../runtime/disk.ts";
 import { LogTerms } from "./log-terms.ts";

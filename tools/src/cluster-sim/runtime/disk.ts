@@ -1,6 +1,7 @@
 import { basename, dirname, join } from "node:path";
 import { DiskDirectory, DiskInode } from "@dt/raft-log-file/internal";
-import { randomCrash, type CrashChoices } from "@dt/raft-log-file/testing";
+import type { CrashChoices } from "@dt/raft-log-file/testing";
+import { randomCrash } from "@dt/raft-log-file/testing/internal";
 import type { SimRandom } from "@dt/raft/testing";
 import { systemError } from "./system-error.ts";
 import type { World } from "./world.ts";

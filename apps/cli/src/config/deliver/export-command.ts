@@ -1,5 +1,5 @@
-import { resolveRelease, type ReleaseState } from "@dt/kv";
-import { thisInstance } from "@dt/kv/internal";
+import type { ReleaseState } from "@dt/kv";
+import { resolveRelease, thisInstance } from "@dt/kv/internal";
 import { formatTime } from "../../amount.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { usageError } from "../../cli-error.ts";

@@ -1,5 +1,5 @@
-import { diffValues, type StoredValues, type ValueChange } from "@dt/kv";
-import { maskChanges, secretsOf } from "@dt/kv/internal";
+import type { StoredValues, ValueChange } from "@dt/kv";
+import { diffValues, maskChanges, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import type { ConnectOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";

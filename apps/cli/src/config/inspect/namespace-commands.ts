@@ -1,5 +1,5 @@
-import { KvError, listNamespaces, Releases, type Release, type ReleaseState } from "@dt/kv";
-import { maskValues } from "@dt/kv/internal";
+import { KvError, Releases, type Release, type ReleaseState } from "@dt/kv";
+import { listNamespaces, maskValues } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { CliError, usageError } from "../../cli-error.ts";
 import { withTreeToRead } from "../../client/connect.ts";

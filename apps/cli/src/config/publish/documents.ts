@@ -1,5 +1,5 @@
-import { diffValues, type Release, type StoredValues } from "@dt/kv";
-import type { Origin } from "@dt/kv/internal";
+import type { Release, StoredValues } from "@dt/kv";
+import { diffValues, type Origin } from "@dt/kv/internal";
 import {
   byProfile,
   sourceOf,

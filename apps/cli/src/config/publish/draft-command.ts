@@ -1,5 +1,5 @@
-import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
-import { fold, maskChanges, secretsOf } from "@dt/kv/internal";
+import { Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
+import { diffValues, fold, maskChanges, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { withTree, withTreeToRead } from "../../client/connect.ts";
 import { readInput } from "../../input.ts";

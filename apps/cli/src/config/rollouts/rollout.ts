@@ -1,5 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { KvError, Releases, resolveRelease, type CanaryTarget, type RunningInstance } from "@dt/kv";
+import { KvError, Releases, type CanaryTarget, type RunningInstance } from "@dt/kv";
+import { resolveRelease } from "@dt/kv/internal";
 import { formatTime } from "../../amount.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { CliError } from "../../cli-error.ts";

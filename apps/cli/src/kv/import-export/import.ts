@@ -1,4 +1,5 @@
-import { KvError, MAX_BATCH_KEYS, type BatchPutResult, type KvClient } from "@dt/kv";
+import { KvError, type BatchPutResult, type KvClient } from "@dt/kv";
+import { MAX_BATCH_KEYS } from "@dt/kv/internal";
 import { RaftError } from "@dt/raft";
 import type { StoredNode } from "@dt/server/internal";
 import { CliError, messageOf } from "../../cli-error.ts";

@@ -2,8 +2,7 @@ import { createHash } from "node:crypto";
 import { ignore } from "@dt/codec/internal";
 import { KvError, Releases, type KvClient } from "@dt/kv";
 import { overridersOf, propertyOf } from "@dt/kv/internal";
-import { memoryBudget } from "@dt/rpc";
-import { Reservation } from "@dt/rpc/internal";
+import { memoryBudget, Reservation } from "@dt/rpc/internal";
 import { HttpError } from "../http-error.ts";
 import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
 

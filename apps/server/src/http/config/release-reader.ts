@@ -1,7 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { NodeClient } from "@dt/cluster/internal";
-import { resolveRelease, type KvClient } from "@dt/kv";
+import type { KvClient } from "@dt/kv";
 import {
+  resolveRelease,
   pollRecordKey,
   readAssignment,
   type ReleaseKeys,

@@ -1,12 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { type FreshAcl, type Caller, mayBeAudited, type NodeClient } from "@dt/cluster/internal";
-import {
-  KvError,
-  MAX_VALUE_BYTES,
-  type KvClient,
-  type WatchOptions,
-  type KvPermission,
-} from "@dt/kv";
+import { KvError, type KvClient, type WatchOptions, type KvPermission } from "@dt/kv";
+import { MAX_VALUE_BYTES } from "@dt/kv/internal";
 import type { StoreInfo } from "../../gen/stores.ts";
 import { asStore } from "../../stores/flat-store.ts";
 import type { LocalStores } from "../../stores/local-stores.ts";

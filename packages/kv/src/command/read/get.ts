@@ -1,5 +1,6 @@
 // Hot path: per operation. Bench: bench/handlers.bench.ts. No closures.
-import { readUint64, type ByteWriter } from "@dt/codec";
+import type { ByteWriter } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import type { Freshness } from "@dt/raft";
 import type { Node } from "../../store/node.ts";
 import { LEASE_BYTES } from "../../store/record.ts";

@@ -1,5 +1,6 @@
 // Hot path: per operation. Bench: bench/handlers.bench.ts. No closures, no views.
-import { readUint64, type ByteWriter } from "@dt/codec";
+import type { ByteWriter } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import { KvError } from "../../errors.ts";
 import { Rejection } from "../../rejection.ts";
 import { checkKey, keyStart } from "../../store/byte-key.ts";

@@ -1,4 +1,5 @@
-import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "@dt/mq";
+import type { PartitionOptions } from "@dt/mq";
+import { DEFAULT_PARTITION_OPTIONS } from "@dt/mq/internal";
 import type { KafkaHost } from "../../kafka-host.ts";
 import { ErrorCode, KafkaRejection, orFailure } from "../../protocol/error-code.ts";
 import { MAX_TIMEOUT_MS } from "../groups/membership.ts";

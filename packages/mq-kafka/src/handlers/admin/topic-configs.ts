@@ -1,4 +1,5 @@
-import { DEFAULT_PARTITION_OPTIONS, resolvePartitionOptions, type PartitionOptions } from "@dt/mq";
+import type { PartitionOptions } from "@dt/mq";
+import { DEFAULT_PARTITION_OPTIONS, resolvePartitionOptions } from "@dt/mq/internal";
 import { codeOf, ErrorCode, KafkaRejection } from "../../protocol/error-code.ts";
 
 /** Values from the Kafka protocol. */

@@ -1,4 +1,4 @@
-import { DEFAULT_PARTITION_OPTIONS } from "@dt/mq";
+import { DEFAULT_PARTITION_OPTIONS } from "@dt/mq/internal";
 import type { KafkaHost, KafkaPeer } from "../../kafka-host.ts";
 import { ErrorCode, KafkaRejection, orFailure } from "../../protocol/error-code.ts";
 import { ADMIN_WAIT_MS, mapPaced, refreshTopics, reserve, type Caller } from "../handler.ts";

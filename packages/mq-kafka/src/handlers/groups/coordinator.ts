@@ -1,13 +1,14 @@
-import { MqCommand, partitionOf } from "@dt/mq";
-import type { Decode } from "@dt/rpc";
-import type { Reservation } from "@dt/rpc/internal";
+import { MqCommand } from "@dt/mq";
 import {
+  partitionOf,
   decodeJson,
   encodeJson,
   topicsOfGroup,
   type ClassicRequest,
   type GroupDescription,
 } from "@dt/mq/internal";
+import type { Decode } from "@dt/rpc";
+import type { Reservation } from "@dt/rpc/internal";
 import type { KafkaHost, KafkaPeer } from "../../kafka-host.ts";
 import { codeOf, ErrorCode, KafkaRejection, orFailure } from "../../protocol/error-code.ts";
 import { brokerIdOf, mapPaced, type Caller } from "../handler.ts";

@@ -1,5 +1,5 @@
 // Hot path: per message. Bench: apps/bench mq.
-import { parseTraceparent } from "@dt/rpc";
+import { parseTraceparent } from "@dt/rpc/internal";
 import { readHeaders, type RecordCursor } from "../../batch/record-cursor.ts";
 
 /** The partition that a message came from. */

@@ -1,5 +1,5 @@
 // Hot path: per message with a key. Bench: apps/bench mq. No closures, no promises.
-import { writeUtf8 } from "@dt/codec";
+import { writeUtf8 } from "@dt/codec/internal";
 import type { BytesInput } from "../../batch/batch-writer.ts";
 
 const SEED = 0x9747_b28c;

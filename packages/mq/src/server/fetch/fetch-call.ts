@@ -1,7 +1,7 @@
 // Hot path: per fetch. Bench: apps/bench mq.
 import { failRequest, RaftError } from "@dt/raft";
-import { memoryBudget, type CancelTarget, type IncomingRequest } from "@dt/rpc";
-import { Reservation } from "@dt/rpc/internal";
+import type { CancelTarget, IncomingRequest } from "@dt/rpc";
+import { memoryBudget, Reservation } from "@dt/rpc/internal";
 import {
   encodeFetchReply,
   PartOutcome,

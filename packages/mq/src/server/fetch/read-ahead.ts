@@ -1,5 +1,5 @@
 // Hot path: per fetch. Bench: apps/bench mq.
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 
 /** The number of concurrent read-aheads per partition. */
 const MAX_PIECES = 4;

@@ -1,4 +1,4 @@
-import { crc32c } from "@dt/codec";
+import { crc32c } from "@dt/codec/internal";
 import { builtInDecompress } from "../../batch/compression.ts";
 import { readDueMs } from "../../batch/job-headers.ts";
 import {

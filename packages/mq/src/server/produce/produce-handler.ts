@@ -1,6 +1,6 @@
 // Hot path: per batch. Bench: apps/bench mq. No closures and no promises for an uncompressed batch.
 import { RaftError, type Proposal } from "@dt/raft";
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import { checkBatch } from "../../batch/check-batch.ts";
 import { latestDueMs } from "../../batch/job-headers.ts";
 import { BatchField, codecOf, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";

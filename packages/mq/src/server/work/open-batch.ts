@@ -20,7 +20,7 @@ import { walkRecords } from "../../batch/walk-records.ts";
 import type { FoundBatch } from "../../command/fetch.ts";
 import type { StampedBatch } from "../compaction/stored-records.ts";
 import { RaftError } from "@dt/raft";
-import { memoryBudget } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { reserve, runPaced } from "../resources.ts";
 import { unpack, type Unpacked } from "../unpack.ts";

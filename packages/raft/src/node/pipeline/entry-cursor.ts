@@ -1,5 +1,5 @@
 // Hot path: per applied entry. No closures, no promises, no views.
-import { readUint64 } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import type { BatchBounds, EntryBatch } from "../../entry/entry-batch.ts";
 import { SESSION_PREFIX_BYTES } from "../../entry/session-prefix.ts";
 import { type LevelPayload, readLevel } from "../../entry/level-payload.ts";

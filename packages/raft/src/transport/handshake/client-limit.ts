@@ -1,4 +1,5 @@
-import { memoryBudget, Status, type Rejection } from "@dt/rpc";
+import { Status, type Rejection } from "@dt/rpc";
+import { memoryBudget } from "@dt/rpc/internal";
 
 /** An idle connection takes about this much, which the memory budget does not count. */
 const BUDGET_BYTES_PER_CONNECTION = 32 << 10;

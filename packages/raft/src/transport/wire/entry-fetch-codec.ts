@@ -1,4 +1,5 @@
-import { ByteWriter, CodecError, readUint64 } from "@dt/codec";
+import { ByteWriter, CodecError } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { scanRecords } from "../../entry/entry-batch.ts";
 import {

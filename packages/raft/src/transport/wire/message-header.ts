@@ -1,4 +1,4 @@
-import { joinUint64 } from "@dt/codec";
+import { joinUint64 } from "@dt/codec/internal";
 
 /** The common header: from, to and term. */
 export const HEADER_BYTES = 16;

@@ -1,4 +1,5 @@
-import { readUint64, type ByteWriter } from "@dt/codec";
+import type { ByteWriter } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import type { NodeHeartbeat, QuiescenceNotice } from "../../node/quiesce/node-heartbeat.ts";
 import { viewOf } from "./fields.ts";
 import { hasSafeUint64 } from "./message-header.ts";

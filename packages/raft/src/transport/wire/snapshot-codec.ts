@@ -1,4 +1,5 @@
-import { crc32, readUint64, type ByteWriter } from "@dt/codec";
+import { crc32, type ByteWriter } from "@dt/codec";
+import { readUint64 } from "@dt/codec/internal";
 import {
   MessageKind,
   SnapshotStatus,
@@ -31,13 +32,6 @@ export const CHUNK_UINT64_AT: readonly number[] = [16, 24, 36, 44, 52, 60];
 export const REPLY_UINT64_AT: readonly number[] = [17, 25];
 
 const STATUSES: ReadonlySet<number> = new Set(Object.values(SnapshotStatus));
-
-export function snapshotBytes(message: SnapshotChunk | SnapshotReply): number {
-  const idBytes = Buffer.byteLength(message.id);
-  return message.kind === MessageKind.snapshotReply
-    ? REPLY_HEADER_BYTES + idBytes
-    : MIN_CHUNK_BYTES + idBytes + message.membership.length + message.bytes.length;
-}
 
 /** The common header must directly precede the writer's position. */
 export function encodeChunk(writer: ByteWriter, chunk: SnapshotChunk): void {

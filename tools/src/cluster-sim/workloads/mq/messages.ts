@@ -1,4 +1,5 @@
-import { connect, partitionOf, type Message } from "@dt/mq";
+import { connect, type Message } from "@dt/mq";
+import { partitionOf } from "@dt/mq/internal";
 import { createTopic, drawReplicas } from "../../operator/groups.ts";
 import type { Workload } from "../application.ts";
 import { consumerGroup } from "./consumer-group.ts";

@@ -1,5 +1,6 @@
-import { ClusterAdmin, failureDomains, CONFIG_GROUP_ID, type ClusterStatus } from "@dt/cluster";
+import { ClusterAdmin, CONFIG_GROUP_ID, type ClusterStatus } from "@dt/cluster";
 import {
+  failureDomains,
   askNodes,
   failedRolloutsOf,
   NO_GROUP,

@@ -6,16 +6,8 @@ import type {
   Namespaces,
   Preview,
 } from "@dt/console/answers";
-import {
-  KvError,
-  Releases,
-  resolveRelease,
-  diffValues,
-  type Assignment,
-  type ReleaseState,
-  type StoredValues,
-} from "@dt/kv";
-import { canaryAssignment, secretsOf } from "@dt/kv/internal";
+import { KvError, Releases, type Assignment, type ReleaseState, type StoredValues } from "@dt/kv";
+import { resolveRelease, diffValues, canaryAssignment, secretsOf } from "@dt/kv/internal";
 import { z } from "zod";
 import { findLostFormats, isRejected } from "../../config/lost-formats.ts";
 import { HttpError } from "../../http-error.ts";

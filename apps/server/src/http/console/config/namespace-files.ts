@@ -1,5 +1,5 @@
-import { diffValues, KvError, type DraftEdit, type ReleaseState, type StoredValues } from "@dt/kv";
-import { isSecret, MASK, packValues, secretsOf, unpackValues } from "@dt/kv/internal";
+import { KvError, type DraftEdit, type ReleaseState, type StoredValues } from "@dt/kv";
+import { diffValues, isSecret, MASK, packValues, secretsOf, unpackValues } from "@dt/kv/internal";
 import { keepTypes } from "../../../documents/release-values.ts";
 import { writeRelease, type ReleaseFormat } from "../../config/release-formats.ts";
 import { HttpError } from "../../http-error.ts";

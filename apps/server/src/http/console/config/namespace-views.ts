@@ -1,14 +1,6 @@
 import type { Namespace, NamespaceRow, Namespaces } from "@dt/console/answers";
-import {
-  diffValues,
-  KvError,
-  listNamespaces,
-  Releases,
-  type KvClient,
-  type ReleaseState,
-  type StoredValues,
-} from "@dt/kv";
-import { ReleaseKeys, secretsOf } from "@dt/kv/internal";
+import { KvError, Releases, type KvClient, type ReleaseState, type StoredValues } from "@dt/kv";
+import { diffValues, listNamespaces, ReleaseKeys, secretsOf } from "@dt/kv/internal";
 import type { Admitted } from "../admission.ts";
 import { showChanges, showValues } from "./shown-values.ts";
 import { readEach } from "./tree-reader.ts";

@@ -2,7 +2,8 @@
 import { KvCommand } from "@dt/kv";
 import { MqCommand } from "@dt/mq";
 import type { RaftServer } from "@dt/raft";
-import { LatencyHistogram, type IncomingRequest, type Interceptor, type Status } from "@dt/rpc";
+import type { IncomingRequest, Interceptor, Status } from "@dt/rpc";
+import { LatencyHistogram } from "@dt/rpc/internal";
 import { PartitionState } from "@dt/mq/internal";
 
 type Groups = ReturnType<RaftServer["groups"]>;

@@ -1,4 +1,4 @@
-import { BUCKET_SECONDS } from "@dt/rpc";
+import { BUCKET_SECONDS } from "@dt/rpc/internal";
 import { expect, test } from "vitest";
 import { mergeLoad } from "./merge-load.ts";
 

@@ -1,5 +1,5 @@
 import type { KindLoad, Load, LoadPoint } from "@dt/console/answers";
-import { BUCKET_SECONDS } from "@dt/rpc";
+import { BUCKET_SECONDS } from "@dt/rpc/internal";
 import { LOAD_KINDS, SLOT_SECONDS, type LoadSlot } from "./load-history.ts";
 
 /** Sums the nodes' counts for each slot. `now` is the current, incomplete slot. */

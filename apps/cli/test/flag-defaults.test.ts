@@ -1,9 +1,9 @@
-// Commands whose behavior differs between a21dfb20 and 2cc2ba62. Scripts for both must keep working.
+// Defaults of commands that a flag changes.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { KvClient, openSettings, Releases, type SettingsSchema } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
+import { freePorts } from "@dt/raft/testing/internal";
 import { startCluster, type Cluster } from "@dt/server";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -148,23 +148,15 @@ describe("a number that is not in its shortest form", () => {
   });
 });
 
-it("gray replaces the selectors and warns, and canary adds to them", async () => {
+it("canary adds to the selectors, and replaces them with a flag", async () => {
   const rings = async (): Promise<unknown> =>
     (await new Releases(kv, "rings").state()).current?.rules.map(({ labels }) => labels?.["ring"]);
   await run("config publish rings --from -", "pool: 1");
   await run("config publish rings --from - --label ring=a", "pool: 2");
-  expect((await run("config gray rings --label ring=b")).stderr).toContain(
-    "gray takes release 2 from ring=a;",
-  );
-  expect(await rings()).toEqual(["b"]);
-  expect((await run("config gray rings --label ring=b --percent 100")).stderr).not.toContain(
-    "takes",
-  );
-  await run("config canary rings --label ring=c");
-  await run("config gray rings --label ring=d --no-replace");
-  expect(await rings()).toEqual(["d", "c", "b"]);
-  await run("config gray rings --label ring=e --replace");
-  expect(await rings()).toEqual(["e"]);
+  await run("config canary rings --label ring=b");
+  expect(await rings()).toEqual(["b", "a"]);
+  await run("config canary rings --label ring=c --replace");
+  expect(await rings()).toEqual(["c"]);
 });
 
 it("export includes leased keys with a flag", async () => {
