@@ -136,8 +136,12 @@ test.each([
   ["fiber", "GROUP_DEFAULTS", "FiberGroupOptions"],
   ["fiber", "VIRTUAL_CLOCK_DEFAULTS", "VirtualClockOptions"],
 ])("the doc comments of %s state the values of %s", async (name, constant, options) => {
-  const module = await importBuilt<Record<string, object>>(`packages/${name}/src/index.ts`);
-  const files = globSync(`packages/${name}/src/**/*.ts`, { cwd: ROOT }).filter((path) =>
+  const sources = globSync(`packages/${name}/src/**/*.ts`, { cwd: ROOT });
+  const source = sources.find((path) =>
+    new RegExp(`export const ${constant}\\b`, "u").test(readSource(path)),
+  );
+  const module = await importBuilt<Record<string, object>>(source ?? constant);
+  const files = sources.filter((path) =>
     new RegExp(`interface ${options}\\b`, "u").test(readSource(path)),
   );
   // These defaults are stated in words or as a date.

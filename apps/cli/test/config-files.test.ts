@@ -386,11 +386,11 @@ describe("a namespace whose release merges its profiles", () => {
     expect(await spring("first/dev")).toEqual({ a: 1, db: "dev" });
   });
 
-  it("warns a script and asks a terminal if the release has no record", async () => {
+  it("needs a flag in a script and asks a terminal if the release has no record", async () => {
     await publishUnrecorded("asked");
-    const { stderr } = await publish("asked", { "application.yml": "a: 2" });
-    expect(stderr).toMatch(/--profiles .* all instances get the values of db/u);
-    expect(await json("asked")).toEqual({ a: 2, host: "h", pool: 1 });
+    const { code, stderr } = await publish("asked", { "application.yml": "a: 2" });
+    expect(stderr).toMatch(/may merge the profiles db; pass --profiles .* --no-profiles/u);
+    expect([code, await json("asked")]).toEqual([2, { a: 1, host: "h", pool: 1 }]);
     const reply = (stdin: string): Promise<Finished> =>
       dt("config publish asked --from asked --dry-run".split(" "), {
         cwd,
@@ -400,7 +400,7 @@ describe("a namespace whose release merges its profiles", () => {
         canAsk: true,
       });
     expect((await reply("y\n")).stdout).toContain("asked/db:");
-    expect((await reply("n\n")).stdout).toMatch(/^nothing to publish/u);
+    expect((await reply("n\n")).stdout).not.toContain("asked/db:");
     expect((await reply("\n")).code).toBe(2);
   });
 

@@ -37,14 +37,14 @@ it("runs jobs with any key bytes", async () => {
   });
 });
 
-it("looks up and cancels a job, and lists and retries a dead letter", async () => {
+it("looks up and removes a job, and lists and retries a dead letter", async () => {
   await Promise.all(["mail", "dead"].map((topic) => dt(["topic", "create", topic])));
   await dt(["produce", "mail", "later", "--id", "a", "--delay", "1h"]);
   const job = (verb: string, queue = "q") => dt(["job", verb, "mail", "a", "--queue", queue]);
   expect((await job("get")).stdout).toMatch(/^delayed +0 +\S+Z +0 +0 +later$/mu);
-  expect(await job("cancel")).toMatchObject({ code: 0, stdout: "canceled a\n" });
+  expect(await job("remove")).toMatchObject({ code: 0, stdout: "removed a\n" });
   expect((await job("get")).stderr).toContain("DT_CLI_NO_JOB");
-  expect((await job("cancel", "typo")).stderr).toContain('no queue "typo", only q');
+  expect((await job("remove", "typo")).stderr).toContain('no queue "typo", only q');
 
   await dt(["produce", "mail", "\u001B[2Jhangs"]);
   const flags = ["--tries", "1", "--dead-letters", "dead", "--job-timeout", "200ms"];

@@ -205,7 +205,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
       address: { host: node?.host ?? "", port: node?.port ?? 0 },
       tls: { ca: authority.cert },
       auth: scramCredentials("alice", "wonderland"),
-      identity: { clusterId, nodeId: 3, role: "member" },
+      identity: { clusterId, nodeId: 3, role: "member", capabilities: ["level:6"] },
     });
     const error: unknown = await client.connect().catch((reason: unknown) => reason);
     await client.close();

@@ -122,5 +122,4 @@ export { NODE_NAMES } from "./node/node-options.ts";
 export { IDENTITIES } from "./acl/service-security.ts";
 export { RECOVERY_NAMES } from "./recovery/recovery-plan.ts";
 export { DISCOVERY_FILE } from "./backup/new-directory.ts";
-export { type Trusted, mayUse } from "./acl/command-access.ts";
 export { failureDomains } from "./admin/fault-tolerance.ts";

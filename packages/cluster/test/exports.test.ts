@@ -11,6 +11,7 @@ test("exports these names and no others", () => {
     "PERMISSIONS",
     "ServerError",
     "applyRecovery",
+    "mayUse",
     "placeEvenly",
     "planRecovery",
     "restoreBackup",

@@ -1,6 +1,5 @@
 import { KvStateMachine } from "@dt/kv";
-import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
-import { NEW_WITNESS } from "@dt/raft/internal";
+import { MemoryLog, RaftClient, RaftServer, NEW_WITNESS } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
 import { expect, onTestFinished, test } from "vitest";
 import { CONFIG_GROUP_ID } from "../src/metadata/names.ts";

@@ -14,8 +14,10 @@ export interface FrameDecoderOptions {
   readonly minFrameBytes: number;
 }
 
-/** Validates the options. Throws DT_CODEC_OPTIONS listing every problem. */
-function resolveFrameDecoderOptions(input: FrameDecoderOptions): Readonly<FrameDecoderOptions> {
+/** Validates the options. Throws DT_CODEC_OPTIONS listing every problem. A test finds it by its name. @public */
+export function resolveFrameDecoderOptions(
+  input: FrameDecoderOptions,
+): Readonly<FrameDecoderOptions> {
   const { maxFrameBytes, minFrameBytes } = input;
   const rules = {
     maxFrameBytes: is.integer(1, 2 ** 31 - 1),

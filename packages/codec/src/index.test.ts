@@ -20,6 +20,9 @@ describe("the entry point", () => {
       "crc32",
       "decodeMessage",
       "encodeMessage",
+      "joinInt64",
+      "joinSint64",
+      "joinUint64",
     ]);
   });
 });

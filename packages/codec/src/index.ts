@@ -18,3 +18,4 @@ export type { SlabPoolOptions } from "./bytes/slab-pool.ts";
 // For generated message code.
 export { BinaryReader, EMPTY } from "./protobuf/binary-reader.ts";
 export { BinaryWriter } from "./protobuf/binary-writer.ts";
+export { joinInt64, joinSint64, joinUint64 } from "./bytes/uint64.ts";

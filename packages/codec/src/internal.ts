@@ -26,6 +26,6 @@ export type { SchemaIssue, SchemaResult, StandardSchema } from "./util/standard-
 export { decodeJson, encodeJson, rejectInput, validateInput } from "./util/json-values.ts";
 export { type OptionNames, pickKnown, warnOfUnknown, warnOnce } from "./options/unknown-options.ts";
 export { crc32c } from "./checksum/crc32c.ts";
-export { joinInt64, joinUint64, readUint64, writeUint64 } from "./bytes/uint64.ts";
+export { readUint64, writeUint64 } from "./bytes/uint64.ts";
 export { readUtf8, utf8Length, writeUtf8 } from "./bytes/utf8.ts";
 export { varintLength } from "./bytes/varint.ts";

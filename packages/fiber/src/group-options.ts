@@ -3,8 +3,8 @@ import type { FiberGroupOptions } from "./api.ts";
 
 export type ResolvedGroupOptions = Readonly<Required<FiberGroupOptions>>;
 
-/** The default values of `FiberGroupOptions`. */
-const GROUP_DEFAULTS = {
+/** The default values of `FiberGroupOptions`. A test compares them with the doc comments. @public */
+export const GROUP_DEFAULTS = {
   priority: 1,
   maxQueuedTasks: 100_000,
 } as const;

@@ -80,7 +80,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
 
   /**
    * The cluster metadata, such as the list of groups. It is a second tree with its own revisions,
-   * separate from user keys. `addDirectoryCommands` registers its commands.
+   * separate from user keys.
    */
   get directory(): Tree {
     return this.#directoryWriter().tree;
@@ -268,8 +268,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
 
   /**
    * Returns the SHA-256 hash of the whole state. It is equal on replicas that have applied the same
-   * entries. It blocks the event loop. `digestNext` and `digestPart` compare replicas in parts while writes
-   * continue.
+   * entries. It blocks the event loop.
    */
   digest(): string {
     return digestTrees(this.tree, this.#directory?.tree ?? null);

@@ -8,8 +8,8 @@ import {
   saveBackup,
   startNode,
   type ClusterSecurity,
+  mayUse,
 } from "@dt/cluster";
-import { mayUse } from "@dt/cluster/internal";
 import { RaftClient, RaftGroup } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
 import { ServiceError, Status, type AsyncAuthorize } from "@dt/rpc";

@@ -11,7 +11,9 @@ describe("the public API", () => {
       "KNOWN_FEATURE_LEVEL",
       "MemoryLog",
       "MemorySnapshotStore",
+      "MemoryWitnessStore",
       "MessageKind",
+      "NEW_WITNESS",
       "NO_SPACE_CODE",
       "RaftAdmin",
       "RaftClient",
@@ -27,6 +29,7 @@ describe("the public API", () => {
       "failRequest",
       "forceMembers",
       "isDtError",
+      "laterEnd",
       "planForcedMembers",
       "storedConfig",
     ]);

@@ -41,7 +41,7 @@ export interface ServerDeps {
   /** Accepts or rejects each client during the handshake. Default: accept all. */
   readonly onHandshake?: AsyncOnHandshake;
   /**
-   * Selects the peers that share `memoryBudget` and a limited part of each event loop turn. At either limit, the server
+   * Selects the peers that share the memory budget and a limited part of each event loop turn. At either limit, the server
    * stops reading from them. Default: none.
    */
   readonly isThrottled?: (peer: PeerInfo) => boolean;

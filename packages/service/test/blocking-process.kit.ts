@@ -1,5 +1,5 @@
 // One node of a service whose methods never return for the input true, run as a process.
-import { mayUse } from "@dt/cluster/internal";
+import { mayUse } from "@dt/cluster";
 import { makeScramSecret, parseScramSecret, scramAuth, scramCredentials } from "@dt/rpc";
 import * as z from "zod";
 import { type Database, defineService, serve } from "../src/index.ts";

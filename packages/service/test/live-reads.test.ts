@@ -1,5 +1,4 @@
-import type { ClusterSecurity } from "@dt/cluster";
-import { mayUse } from "@dt/cluster/internal";
+import { type ClusterSecurity, mayUse } from "@dt/cluster";
 import { makeScramSecret, parseScramSecret, scramAuth, scramCredentials } from "@dt/rpc";
 import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";

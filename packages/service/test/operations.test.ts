@@ -7,8 +7,8 @@ import {
   GroupAdmin,
   restoreBackup,
   saveBackup,
+  mayUse,
 } from "@dt/cluster";
-import { mayUse } from "@dt/cluster/internal";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
 import {

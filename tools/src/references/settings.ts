@@ -43,9 +43,9 @@ export async function settingsPage(): Promise<string> {
 
 /** The schema leaves the defaults of these sections to the packages. */
 async function packageDefaults(): Promise<Record<string, Defaults>> {
-  const rpc = await importBuilt<{ DEFAULTS: Defaults }>("packages/rpc/src/index.ts");
+  const rpc = await importBuilt<{ DEFAULTS: Defaults }>("packages/rpc/src/options.ts");
   const log = await importBuilt<{ DEFAULT_FILE_LOG_OPTIONS: Defaults }>(
-    "packages/raft-log-file/src/index.ts",
+    "packages/raft-log-file/src/options.ts",
   );
   return {
     raft: { ...DEFAULT_GROUP_OPTIONS },

@@ -72,7 +72,7 @@ export interface ServerConfig extends NodeLabels {
   readonly auditRetentionMs?: number | undefined;
   /** Interval of the check for changed certificates, users and tokens. If it is omitted or 0, only SIGHUP reloads them. */
   readonly reloadEveryMs?: number | undefined;
-  /** The size of `memoryBudget`, which the whole process shares. If omitted, the budget keeps its size. */
+  /** The size of the memory budget, which the whole process shares. If omitted, the budget keeps its size. */
   readonly memoryBudgetBytes?: number | undefined;
   /** The size limit of all trees in the process. If omitted, `treeMemory` keeps its limit. */
   readonly treeMemoryBytes?: number | undefined;

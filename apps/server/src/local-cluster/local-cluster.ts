@@ -19,7 +19,7 @@ export const HOST = "127.0.0.1";
 const STOP_TIMEOUT_MS = 15_000;
 const MAX_ROUND_TRIP_MS = 10_000;
 
-/** A cluster of server processes on this machine. Create one with `startCluster` or `prepareCluster`. */
+/** A cluster of server processes on this machine. Create one with `startCluster`. */
 export class Cluster {
   readonly clusterId: string;
   readonly directory: string;

@@ -16,7 +16,7 @@ import { checkOption, Cluster, HOST, type NodeAddress } from "./local-cluster.ts
 import { writeNodeConfig, type NodeSettings } from "./node-config.ts";
 import { isClusterAt, type ConnectOptions } from "./serving.ts";
 
-/** Options of `startCluster` and `prepareCluster`. */
+/** Options of `startCluster`. */
 export interface ClusterOptions {
   /** The directory for all of the cluster's files, created if necessary. An existing cluster in it is restarted. */
   readonly directory: string;

@@ -1,4 +1,4 @@
-import { mayUse } from "@dt/cluster/internal";
+import { mayUse } from "@dt/cluster";
 import { makeScramSecret, tokenDigest } from "@dt/rpc";
 import { expect, it } from "vitest";
 import { parseTokens, parseUsers } from "./credential-file.ts";

@@ -1,11 +1,5 @@
-import { ServerError, type ConfigProblem } from "@dt/cluster";
-import {
-  mayUse,
-  type Trusted,
-  describeCommand,
-  identitySet,
-  type DenialLog,
-} from "@dt/cluster/internal";
+import { describeCommand, identitySet, type DenialLog } from "@dt/cluster/internal";
+import { ServerError, type ConfigProblem, mayUse, type Trusted } from "@dt/cluster";
 import type { RaftServer } from "@dt/raft";
 import {
   anonymousAuth,

@@ -23,6 +23,8 @@ import type { NodeResponse } from "./node-reports.ts";
 interface GroupOnNode {
   readonly nodeId: number;
   readonly phase: string;
+  /** The replica runs, but does not hear from the group's leader. It cannot vote for that leader's entries. */
+  readonly isCutOff?: true;
 }
 
 /** The status of one group. */
@@ -131,20 +133,31 @@ export function buildClusterStatus(
   };
 }
 
+/** A follower learns of a new leader within this time. */
+const CUT_OFF_MS = 2000;
+
+function onNode(
+  { nodeId, phase, leaderlessMs }: Pick<Found, "nodeId" | "phase" | "leaderlessMs">,
+  leaderId: number,
+): GroupOnNode {
+  const isCutOff = phase === "running" && leaderId !== 0 && leaderlessMs > CUT_OFF_MS;
+  return { nodeId, phase, ...(isCutOff && { isCutOff }) };
+}
+
 function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]): GroupRow {
   const { configuration, leaderId, term, lastIndex, leaderlessMs, progress } = first;
   const members = (configuration?.voters ?? []).toSorted((a, b) => a - b);
-  const nodes = members.flatMap((nodeId) =>
-    responses.some((each) => each.nodeId === nodeId && each.report !== null)
-      ? [{ nodeId, phase: "running" }]
-      : [],
-  );
+  const nodes = members.flatMap((nodeId) => {
+    const report = responses.find((each) => each.nodeId === nodeId)?.report;
+    const own = { nodeId, phase: "running", leaderlessMs: report?.health?.leaderlessMs ?? 0 };
+    return report ? onNode(own, leaderId) : [];
+  });
   const lags = progress
     .filter(({ nodeId }) => members.includes(nodeId))
     .map(({ matchIndex }) => lastIndex - matchIndex);
   const reported = { term, lag: Math.max(0, ...lags), aloneMs: 0, leaderlessMs, witnessFault: "" };
   const row = { groupId: CONFIG_GROUP_ID, voters: members, hasWitness: false, leaderId };
-  const running = nodes.map(({ nodeId }) => ({ ...reported, nodeId }));
+  const running = nodes.map(({ nodeId, isCutOff }) => ({ ...reported, nodeId, isCutOff }));
   const health = healthOf({ ...row, recordSpare: 0, running, abandoned: abandonedIn(responses) });
   return {
     ...row,
@@ -212,7 +225,9 @@ function rowOf(
   const voters = (leads ?? found.find((each) => each.voters.length > 0))?.voters ?? [];
   const hasWitness = entry?.witness !== undefined;
   const leaderId = leads?.leaderId ?? 0;
-  const running: readonly NodeFacts[] = found.filter(({ phase }) => phase === "running");
+  const running: readonly NodeFacts[] = found
+    .filter(({ phase }) => phase === "running")
+    .map((each) => ({ ...each, ...onNode(each, leaderId) }));
   const there = running.map(({ nodeId }) => nodeId);
   const lacksRecord = withoutWitness.has(groupId);
   const recordSpare = lacksRecord
@@ -254,7 +269,7 @@ function rowOf(
     lacksRecord,
     leaderId,
     ...(leaderZones && { leaderZones }),
-    nodes: found.map(({ nodeId, phase }) => ({ nodeId, phase })),
+    nodes: found.map((each) => onNode(each, leaderId)),
     outlook: { ...health, advice: entry?.state === "wanted" ? advice : "" },
     problems: problemsOf(found),
   };

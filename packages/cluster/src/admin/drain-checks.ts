@@ -35,12 +35,12 @@ export function checkQuorums(
     if (state === "removed" || voters.length < 2 || !voters.some((id) => ids.includes(id))) {
       return [];
     }
-    // A replica that has failed on a running node does not vote. The other nodes matter for the witness.
+    // A replica that has failed or is cut off does not vote. The other nodes matter for the witness.
     const others = config
       .flatMap((row) => row.nodes)
       .filter(({ nodeId }) => !voters.includes(nodeId));
-    const up = [...nodes, ...others].flatMap(({ nodeId, phase }) =>
-      phase === "running" && !ids.includes(nodeId) ? nodeId : [],
+    const up = [...nodes, ...others].flatMap(({ nodeId, phase, isCutOff }) =>
+      phase === "running" && !isCutOff && !ids.includes(nodeId) ? nodeId : [],
     );
     return (sparesWith([...config, group], new Set(up)).get(groupId) ?? 0) < 0 ? groupId : [];
   });

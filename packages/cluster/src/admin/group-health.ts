@@ -34,7 +34,7 @@ export interface GroupFacts {
   readonly abandoned?: readonly number[];
 }
 
-export type NodeFacts = { readonly nodeId: number } & Pick<
+export type NodeFacts = { readonly nodeId: number; readonly isCutOff?: true | undefined } & Pick<
   ReportedGroup,
   "term" | "lag" | "aloneMs" | "leaderlessMs" | "witnessFault"
 >;
@@ -42,7 +42,7 @@ export type NodeFacts = { readonly nodeId: number } & Pick<
 export function healthOf(facts: GroupFacts): GroupHealth {
   const { running, leaderId, voters } = facts;
   const leader = running.find(({ nodeId }) => nodeId === leaderId) ?? null;
-  const up = running.filter(({ nodeId }) => voters.includes(nodeId)).length;
+  const up = running.filter(({ nodeId, isCutOff }) => voters.includes(nodeId) && !isCutOff).length;
   const { aloneMs = 0, lag = 0 } = leader ?? {};
   const term = Math.max(0, ...running.map((each) => each.term));
   if (leader === null && leaderId !== 0) {

@@ -1,5 +1,5 @@
-import { RaftServer } from "@dt/raft";
-import { MemoryWitnessStore, resolveGroupOptions } from "@dt/raft/internal";
+import { resolveGroupOptions } from "@dt/raft/internal";
+import { RaftServer, MemoryWitnessStore } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
 import { resolveFileLogOptions } from "@dt/raft-log-file/internal";
 import { FaultyDisk } from "@dt/raft-log-file/testing";

@@ -151,7 +151,7 @@ export interface OpenNode extends StartingNode {
   readonly labelsOf: (nodeId: number) => NodeLabels;
   /** Returns the stored `advertised` of a member, or null if there is none. @internal */
   readonly advertisedBy: (member: Member) => Advertised | null;
-  /** Like the function `failureDomains`, but assumes that all other nodes are up. Sends no request. */
+  /** How many nodes and zones may fail, if all other nodes are up. Sends no request. */
   readonly failureDomains: () => FailureDomain[];
 }
 

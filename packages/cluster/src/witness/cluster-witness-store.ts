@@ -1,13 +1,13 @@
 import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
-import type {
-  RaftClient,
-  WitnessRecord,
-  WitnessState,
-  WitnessStore,
-  WitnessSwap,
-  WitnessKey,
+import {
+  type RaftClient,
+  type WitnessRecord,
+  type WitnessState,
+  type WitnessStore,
+  type WitnessSwap,
+  type WitnessKey,
+  NEW_WITNESS,
 } from "@dt/raft";
-import { NEW_WITNESS } from "@dt/raft/internal";
 import { RpcError, Status } from "@dt/rpc";
 import { WITNESS_COMMANDS } from "../commands.ts";
 import {

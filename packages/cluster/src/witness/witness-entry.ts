@@ -1,6 +1,5 @@
 import { ByteWriter } from "@dt/codec";
-import type { WitnessRecord, WitnessKey } from "@dt/raft";
-import { NEW_WITNESS } from "@dt/raft/internal";
+import { type WitnessRecord, type WitnessKey, NEW_WITNESS } from "@dt/raft";
 import { DIRECTORY_KINDS, encodeDelete, EntryKind } from "@dt/kv/internal";
 import type { WitnessWord } from "../gen/witness.ts";
 

@@ -20,8 +20,10 @@ export const SLAB_POOL_DEFAULTS: Readonly<Required<SlabPoolOptions>> = Object.fr
   debug: false,
 });
 
-/** Validates the options and applies defaults. Throws DT_CODEC_OPTIONS listing every problem. */
-function resolveSlabPoolOptions(input: SlabPoolOptions): Readonly<Required<SlabPoolOptions>> {
+/** Validates the options and applies defaults. Throws DT_CODEC_OPTIONS listing every problem. A test finds it by its name. @public */
+export function resolveSlabPoolOptions(
+  input: SlabPoolOptions,
+): Readonly<Required<SlabPoolOptions>> {
   return checkerOf("SlabPool").resolve(input, SLAB_POOL_DEFAULTS, {
     slabBytes: is.integer(1, 2 ** 30),
     maxFreeSlabs: is.integer(0, 2 ** 20),

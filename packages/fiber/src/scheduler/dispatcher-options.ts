@@ -26,8 +26,8 @@ export interface DispatcherOptions {
 
 export type ResolvedDispatcherOptions = Readonly<Required<DispatcherOptions>>;
 
-/** The default values of `DispatcherOptions`. */
-const DISPATCHER_DEFAULTS = {
+/** The default values of `DispatcherOptions`. A test compares them with the doc comments. @public */
+export const DISPATCHER_DEFAULTS = {
   turnBudget: 1000,
   bufferBytes: 64 * 1024,
   name: "dispatcher",

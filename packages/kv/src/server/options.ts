@@ -42,8 +42,8 @@ export interface KvServerOptions {
 /** `KvServerOptions` with all defaults applied. */
 export type ResolvedKvServerOptions = Readonly<Required<KvServerOptions>>;
 
-/** The defaults of `KvServerOptions`. */
-const DEFAULT_KV_SERVER_OPTIONS: ResolvedKvServerOptions = Object.freeze({
+/** The defaults of `KvServerOptions`. A test compares them with the doc comments. @public */
+export const DEFAULT_KV_SERVER_OPTIONS: ResolvedKvServerOptions = Object.freeze({
   maxListEntries: 1000,
   maxReplyBytes: 1 << 20,
   maxWatches: 250_000,

@@ -1,4 +1,4 @@
-import { joinInt64 } from "@dt/codec/internal";
+import { joinInt64 } from "@dt/codec";
 
 /**
  * Kafka's record batch format, version 2. The same bytes travel from the producer to disk and on to

@@ -1,6 +1,5 @@
 import { unlessMissing } from "@dt/codec/internal";
-import type { RemovedEnd } from "@dt/raft";
-import { laterEnd } from "@dt/raft/internal";
+import { type RemovedEnd, laterEnd } from "@dt/raft";
 import {
   ensureDirectory,
   listSegments,

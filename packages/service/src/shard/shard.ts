@@ -7,14 +7,7 @@ import type { ReadContext } from "../definition/service.ts";
 import { decodeValue, encodeValue, readInput } from "../definition/values.ts";
 import { Rejection, SHARD, UNSUPPORTED } from "../errors.ts";
 import type { ReplicaReport } from "../inspection/protocol.ts";
-import {
-  CHECKED,
-  Fit,
-  isMethod,
-  isMigration,
-  type Version,
-  versionsOf,
-} from "../replica/capabilities.ts";
+import { Fit, isMethod, isMigration, type Version, versionsOf } from "../replica/capabilities.ts";
 import type { Write } from "../replica/input-log.ts";
 import { EffectWriter } from "./effect-writer.ts";
 import { InputWriter } from "./input-writer.ts";
@@ -88,9 +81,9 @@ export class Shard {
     return this.#upgrader.migrationProblem();
   }
 
-  /** The first capability of this version that is not enabled. `maxLevel` can disable checked inputs permanently. */
+  /** The first capability of this version that is not enabled. */
   pendingUpgrade(): string | undefined {
-    return this.#context.replica.progress.pending().find((each) => each !== CHECKED);
+    return this.#context.replica.progress.pending()[0];
   }
 
   report(): Omit<ReplicaReport, "timerProblems"> {

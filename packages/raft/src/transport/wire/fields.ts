@@ -1,7 +1,7 @@
 // Hot path: per field of a message. Bench: dt bench load rounds.
 // A DataView moves a field in one instruction. A Buffer takes one access and one bounds check for each byte.
-import type { ByteWriter } from "@dt/codec";
-import { joinUint64, checkUnsigned } from "@dt/codec/internal";
+import { checkUnsigned } from "@dt/codec/internal";
+import { type ByteWriter, joinUint64 } from "@dt/codec";
 
 /** Enough for the fixed and the trailing fields of any message. */
 const STAGED_BYTES = 128;

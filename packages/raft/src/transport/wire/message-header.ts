@@ -1,4 +1,4 @@
-import { joinUint64 } from "@dt/codec/internal";
+import { joinUint64 } from "@dt/codec";
 
 /** The common header: from, to and term. */
 export const HEADER_BYTES = 16;
