@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { BREAKS, withEdits } from "./guides/breaks.ts";
 import { follow } from "./guides/project.ts";
 import { CURRENT, RELEASED } from "./guides/sources.ts";
-import { examplesOf, pagesOf, type Walkthrough } from "./guides/walkthroughs.ts";
+import { examplesOf, packageExamplesOf, pagesOf, type Walkthrough } from "./guides/walkthroughs.ts";
 
 const released = withEdits(RELEASED, BREAKS, CURRENT.read("CHANGELOG.md"));
 const current = pagesOf(CURRENT);
@@ -18,6 +18,7 @@ const isChanged = (old: Walkthrough) =>
 for (const { page, steps, programs } of [
   ...pagesOf(released).filter(isChanged),
   ...examplesOf(released),
+  packageExamplesOf(released),
 ]) {
   test(
     `${page} of the last release works with this build`,

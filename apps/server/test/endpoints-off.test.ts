@@ -13,6 +13,7 @@ const run = promisify(execFile);
 
 /** Starts a node, and prints the modules that it loaded and the number of ports that it listens on. */
 const PROGRAM = `
+import { registerHooks } from "node:module";
 const [file, start, load, pino] = process.argv.slice(1);
 const urls = [];
 registerHooks({ load: (url, context, next) => (urls.push(url), next(url, context)) });

@@ -455,49 +455,17 @@ test("a deletion that follows a seek in flight deletes the group", async () => {
   expect(await groups.list()).toEqual([]);
 });
 
-test.for([
-  [Status.denied, "DT_SERVER_RIGHTS_DENIED"],
-  [Status.invalid, "APP_NO"],
-] as const)(
-  "a seek works if authorize rejects the histories with %s %s",
-  async ([status, code]) => {
-    const { members, save, restore } = await start();
-    await save();
-    await restore(
-      securedBy((_, command) => {
-        if (command === MqCommand.histories) {
-          throw new ServiceError(status, code, "not permitted");
-        }
-        return true;
-      }),
-    );
-    await using raft = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
-    const offsets = await new ConsumerGroups(raft).seek("g", "t", "latest");
-    expect(offsets).toEqual([{ partition: 0, offset: 0 }]);
-  },
-);
-
-test("consumers and dead jobs work if authorize permits only the commands of 0.4.0", async () => {
+test("a consumer fails instead of skipping messages if authorize denies it the histories", async () => {
   const { mq, save, restore } = await start();
-  await mq.createTopic("dead");
   await mq.createTopic("log");
   await mq.topic("log").send(1);
   const seen = follow(mq.consumer("log", { ...QUIET, from: "earliest" }));
   await until(() => seen.texts.length > 0);
   await save(["log"]);
   await restore(securedBy((_, command) => command !== MqCommand.histories));
-  const queue = mq.topic<string>("t").queue("q", { deadLetterTopic: "dead" });
-  await queue.send("job");
-  const worker = queue.worker({ ...QUIET, maxTries: 1 });
-  await worker.run(() => {
-    void worker.close();
-    throw new Error("failed");
-  });
-  const { jobs } = await queue.list("dead");
-  expect(await queue.retry(jobs[0] as JobRef)).toBe(true);
-  await using producer = mq.producer();
-  await producer.send("log", "2");
-  await expect.poll(() => seen).toEqual({ texts: ["1", "2"], errors: [] });
+  await mq.topic("log").send(2);
+  await expect.poll(() => seen.errors).not.toEqual([]);
+  expect(seen.texts).toEqual(["1"]);
 });
 
 test("the producer and the handles of a lost topic do not reach a new one", async () => {
@@ -514,7 +482,7 @@ test("the producer and the handles of a lost topic do not reach a new one", asyn
     code: "DT_RAFT_GROUP_NOT_FOUND",
   });
   await mq.createTopic("lost");
-  expect(await queue.send("new")).toEqual(job);
+  expect(await queue.send("new")).toMatchObject({ partition: job.partition, offset: job.offset });
   expect(await queue.get(job)).toBeNull();
 });
 

@@ -1,13 +1,7 @@
 // A replicated counter: three nodes in one process, on loopback. A real service runs one node per process and stores
 // its log with @dt/raft-log-file.
-import {
-  MemoryLog,
-  RaftClient,
-  RaftServer,
-  failRequest,
-  type EntryCursor,
-  type StateMachine,
-} from "@dt/raft";
+import { MemoryLog, RaftClient, RaftServer, failRequest } from "@dt/raft";
+import type { EntryCursor, StateMachine } from "@dt/raft";
 
 const ADD = 256;
 

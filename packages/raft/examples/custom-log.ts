@@ -1,17 +1,8 @@
 // Replicated counters with a custom codec and a custom log. The three nodes run in one process.
 import type { MessageCodec } from "@dt/codec";
-import {
-  MemoryLog,
-  RaftClient,
-  RaftServer,
-  failRequest,
-  type EntryCursor,
-  type KeptResults,
-  type RaftLog,
-  type SnapshotSource,
-  type StateMachine,
-  type Write,
-} from "@dt/raft";
+import { MemoryLog, RaftClient, RaftServer, failRequest } from "@dt/raft";
+import type { EntryCursor, KeptResults, RaftLog, SnapshotSource, StateMachine } from "@dt/raft";
+import type { Write } from "@dt/raft";
 import { type Encode, Status } from "@dt/rpc";
 
 interface Add {

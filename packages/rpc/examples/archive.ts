@@ -1,5 +1,6 @@
 import { RpcClient, RpcServer, createClient } from "@dt/rpc";
-import { ArchiveDefinition, type Line } from "./src/gen/chat.ts";
+import { ArchiveDefinition } from "./src/gen/chat.ts";
+import type { Line } from "./src/gen/chat.ts";
 
 const archive: Line[] = [];
 const server = new RpcServer();

@@ -1,7 +1,8 @@
 // A chat over the bidirectional streams of proto/chat.proto. Each line goes to the other members of its room.
 import { RpcClient, RpcServer, ServiceError, Status, createClient, errorDetail } from "@dt/rpc";
 import { LineQueue } from "./line-queue.ts";
-import { ChatDefinition, RoomFull, type Line } from "./src/gen/chat.ts";
+import { ChatDefinition, RoomFull } from "./src/gen/chat.ts";
+import type { Line } from "./src/gen/chat.ts";
 
 const MAX_MEMBERS = 2;
 const rooms = new Map<string, Set<LineQueue<Line>>>();

@@ -1,14 +1,8 @@
 // A custom login mechanism: the server sends a nonce, and the client signs it with a shared key.
 // `authorize` then decides which commands each user may send.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import {
-  isDtError,
-  RpcClient,
-  RpcServer,
-  type ClientCredentials,
-  type ServerExchange,
-  type ServerMechanism,
-} from "@dt/rpc";
+import { isDtError, RpcClient, RpcServer } from "@dt/rpc";
+import type { ClientCredentials, ServerExchange, ServerMechanism } from "@dt/rpc";
 
 const READ = 256;
 const WRITE = 257;

@@ -1,5 +1,6 @@
 // An echo command and three concurrent calls.
-import { RpcClient, RpcServer, type ByteWriter } from "@dt/rpc";
+import { RpcClient, RpcServer } from "@dt/rpc";
+import type { ByteWriter } from "@dt/rpc";
 
 const ECHO = 256;
 const writeText = (writer: ByteWriter, text: string): void => writer.utf8(text);

@@ -1,8 +1,9 @@
 // Serves HTTP and RPC on one port. The first byte of a connection selects the protocol: an RPC
 // handshake starts with 0, and an HTTP request starts with a letter.
 import { createServer as createHttpServer } from "node:http";
-import { createServer, type AddressInfo, type Socket } from "node:net";
+import { createServer } from "node:net";
 import { RpcClient, RpcServer } from "@dt/rpc";
+import type { AddressInfo, Socket } from "node:net";
 
 const COUNT = 256;
 let hits = 0;

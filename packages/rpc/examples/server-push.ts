@@ -1,5 +1,6 @@
 // Connections are symmetric: this server calls its client and sends it one-way messages.
-import { RpcClient, RpcServer, type ByteWriter } from "@dt/rpc";
+import { RpcClient, RpcServer } from "@dt/rpc";
+import type { ByteWriter } from "@dt/rpc";
 
 const SUBSCRIBE = 256;
 const PRICE = 257;
