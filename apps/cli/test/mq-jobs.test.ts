@@ -44,7 +44,7 @@ it("looks up and removes a job, and lists and retries a dead letter", async () =
   expect((await job("get")).stdout).toMatch(/^delayed +0 +\S+Z +0 +0 +later$/mu);
   expect(await job("remove")).toMatchObject({ code: 0, stdout: "removed a\n" });
   expect((await job("get")).stderr).toContain("DT_CLI_NO_JOB");
-  expect((await job("remove", "typo")).stderr).toContain('no queue "typo", only q');
+  expect((await job("remove", "typo")).stderr).toContain("DT_MQ_QUEUE_UNKNOWN");
 
   await dt(["produce", "mail", "\u001B[2Jhangs"]);
   const flags = ["--tries", "1", "--dead-letters", "dead", "--job-timeout", "200ms"];

@@ -76,11 +76,11 @@ export function examplesOf(source: Source): Walkthrough[] {
   });
 }
 
-/** The programs in the packages' `examples` folders that need no generated code. Each is type-checked. */
+/** The programs in the packages' `examples` folders that import no file of the repository. Each is type-checked. */
 export function packageExamplesOf(source: Source): Walkthrough {
   const steps = source
     .list("packages/*/examples/*.ts")
     .map((file) => ({ line: 0, kind: "save" as const, file, text: source.read(file) }))
-    .filter(({ text }) => !text.includes('from "./'));
+    .filter(({ text }) => !text.includes('from ".'));
   return { page: "packages/*/examples", steps, programs: [] };
 }
