@@ -8,6 +8,8 @@ import type { SimProcess } from "../runtime/sim-process.ts";
 import { Violation } from "../runtime/world.ts";
 import { Client } from "./client.ts";
 
+/** How long a reader may take to process the messages that it has fetched. */
+const LATE_READER_MS = 10_000;
 /** Every value starts with this, so that a fault can find it on disk. */
 export const MARK = "value-";
 /** After a clock was wrong, the timestamps of a log take this long to return to the true time. */
@@ -177,10 +179,16 @@ export class Application {
 
   /** Runs a reader's loop. Only a permitted loss may interrupt it, with the code that the manual names. */
   async follow(subject: string, lossCode: string, loop: () => Promise<void>): Promise<void> {
+    const beganMs = this.nowMs;
     try {
       await loop();
     } catch (error) {
-      if (errorCodeOf(error) === lossCode && this.mayMeetLoss(subject)) {
+      // A loop reports the error only after the messages that it has fetched, and once.
+      const recently = {
+        startMs: Math.max(beganMs, this.nowMs - LATE_READER_MS),
+        endMs: this.nowMs,
+      };
+      if (errorCodeOf(error) === lossCode && this.cluster.losses.affects(subject, recently)) {
         await sleep(100);
         return this.follow(subject, lossCode, loop);
       }
