@@ -30,7 +30,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     id: "leader-keeps-outdated-permissions",
     failure: /^liveness: a quorum does not serve, because a leader has outdated permissions/u,
     focus: ["secured", "messages", "mtu", "one-link", "balance"],
-    seed: 1,
+    seed: null,
   },
   {
     id: "moved-replica-keeps-its-files",
@@ -48,7 +48,7 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     id: "consumer-skips-after-a-recovery",
     failure: /^messages: after a recovery, \S+ skipped the survivor's \S+$/u,
     focus: ["messages", "recover"],
-    seed: 1,
+    seed: null,
   },
   {
     id: "handle-names-another-job",
