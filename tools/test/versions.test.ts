@@ -14,7 +14,7 @@ test.each([".", ...globSync(["packages/*", "apps/*"], { cwd: root })])(
   "the changelog of %s begins with its version",
   (directory) => {
     const changelog = readFileSync(join(root, directory, "CHANGELOG.md"), "utf8");
-    expect(/^## (.+)$/mu.exec(changelog)?.[1]).toBe(versionOf(directory));
+    expect(/^## (?!Unreleased$)(.+)$/mu.exec(changelog)?.[1]).toBe(versionOf(directory));
   },
 );
 

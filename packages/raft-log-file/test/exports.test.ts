@@ -19,16 +19,5 @@ test("exports these names and no others", () => {
 });
 
 test("exports these names for tests and no others", () => {
-  expect(Object.keys(testing).toSorted()).toEqual([
-    "EVERYTHING_SURVIVES",
-    "FaultInjector",
-    "FaultyDisk",
-    "NOTHING_SURVIVES",
-    "PowerLossFailure",
-    "SECTOR_BYTES",
-    "randomCrash",
-    "randomDelays",
-    "randomFaults",
-    "runPowerLoss",
-  ]);
+  expect(Object.keys(testing).toSorted()).toEqual(["FaultInjector", "FaultyDisk"]);
 });

@@ -7,6 +7,7 @@ import {
   storedConfig,
 } from "../../src/index.ts";
 import { decodeConfigPayload } from "../../src/entry/config-payload.ts";
+import { KNOWN_LEVEL } from "../../src/entry/level-payload.ts";
 import {
   decodePosition,
   encodePosition,
@@ -203,7 +204,7 @@ describe("snapshots of a store", () => {
       await cluster.stop(other);
       db.committed = isLossy ? db.synced : db.committed;
       await cluster.start(other);
-      expect(cluster.node(other).group?.status().level).toBe(2);
+      expect(cluster.node(other).group?.status().level).toBe(KNOWN_LEVEL);
       cluster.call(group, call, "a");
       await cluster.write("c");
       expect(db.committed.items).toEqual(["a", "b", "c"]);
@@ -225,7 +226,7 @@ describe("a restart", () => {
     await cluster.start(id);
     const restarted = cluster.node(id).group!;
     expect(restarted.configuration.voters).toEqual([id]);
-    expect(restarted.status()).toMatchObject({ level: 2, appliedIndex });
+    expect(restarted.status()).toMatchObject({ level: KNOWN_LEVEL, appliedIndex });
     expect(restarted.status().lastTimestampMs).toBeGreaterThanOrEqual(lastTimestampMs!);
     await cluster.write("c");
     expect(db.committed.items).toEqual(["a", "b", "c"]);
