@@ -96,8 +96,7 @@ export default defineConfig({
     hookTimeout: 300_000,
     expect: { poll: { timeout: 60_000, interval: 20 } },
     // Many tests cause process warnings on purpose. They still receive the `warning` event.
-    // Node 22.12 needs a flag for node:sqlite.
-    execArgv: ["--no-warnings", "--experimental-sqlite"],
+    execArgv: ["--no-warnings"],
     reporters: ["minimal", "./scripts/test/tally-reporter.mjs"],
     projects: Object.keys(TIERS).flatMap((tier) =>
       tier === "unit" ? [unitProject()] : [builtProject(tier, false), builtProject(tier, true)],

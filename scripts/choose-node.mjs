@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 
-const advice = "or run this with Node 24.11 or later";
+const advice = "or run this with Node 26 or later";
 const libraries = "Debian, Ubuntu: apt-get install libatomic1; Fedora: dnf install libatomic";
 
 /**
@@ -42,6 +42,5 @@ function whyItFails(pinned) {
 }
 
 function isNewEnough(version) {
-  const [major, minor] = version.split(".").map(Number);
-  return major > 24 || (major === 24 && minor >= 11);
+  return Number.parseInt(version, 10) >= 26;
 }

@@ -219,32 +219,6 @@ export const FULL_ONLY = [
   "tools/test/release/artifacts",
 ];
 
-/**
- * What CI repeats on the oldest supported Node, besides the tests in `src`: TLS, compression, real disks, worker threads
- * and a cluster of each package. Each entry is the start of a path.
- */
-export const OLDEST_NODE = [
-  "packages/cluster/test/start-node",
-  "packages/cluster/test/readme",
-  "packages/codec/test/readme",
-  "packages/fiber/test/",
-  "packages/kv/test/kv-client",
-  "packages/kv/test/schema-thread",
-  "packages/kv-etcd/test/clients",
-  "packages/mq/test/client",
-  "packages/mq/test/embedded",
-  "packages/mq-kafka/test/requests",
-  "packages/raft/test/server/raft-server",
-  "packages/raft-log-file/test/golden",
-  "packages/raft-log-file/test/kill",
-  "packages/raft-log-file/test/lock",
-  "packages/raft-log-file/test/log-life",
-  "packages/rpc/test/compression",
-  "packages/rpc/test/examples",
-  "packages/rpc/test/tls",
-  "packages/service/test/replicated",
-];
-
 const ENTRIES = Object.entries(TIERS).flatMap(([tier, paths]) =>
   paths.map((path) => ({ tier, prefix: path.endsWith("/") ? path : `${path}.test.ts` })),
 );

@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 90
     # .ci/run installs Debian's packages. The tests mount small disks and create network namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

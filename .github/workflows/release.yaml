@@ -24,7 +24,7 @@ jobs:
     timeout-minutes: 240
     # ci.yaml explains this setup.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -59,7 +59,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           registry-url: ${{ inputs.registry }}
       - uses: actions/download-artifact@v4
         with:

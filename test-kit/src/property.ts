@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RUN_FACTOR } from "./seed.ts";
 
 export const RUNS: { readonly numRuns: number } = { numRuns: 500 * RUN_FACTOR };

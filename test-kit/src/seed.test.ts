@@ -1,9 +1,9 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SEED, seededIntegers } from "./seed.ts";
 
-test("a property test without a seed of its own uses the shared one", () => {
-  expect(fc.check(fc.property(fc.nat(), () => true)).seed).toBe(SEED);
+test("a property test without a seed of its own uses the shared one", async () => {
+  await expect(fc.assert(fc.property(fc.nat(), () => false))).rejects.toThrow(`seed: ${SEED},`);
 });
 
 test("seeded integers repeat for a seed, differ between seeds, and cover their range", () => {

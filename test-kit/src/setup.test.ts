@@ -1,7 +1,7 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
-test("a generator reaches its stated length", () => {
-  const lists = fc.sample(fc.array(fc.boolean(), { maxLength: 400 }), 200);
+test("a generator reaches its stated length", async () => {
+  const lists = await fc.sample(fc.array(fc.boolean(), { maxLength: 400 }), { numRuns: 200 });
   expect(Math.max(...lists.map(({ length }) => length))).toBeGreaterThan(300);
 });

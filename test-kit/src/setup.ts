@@ -1,6 +1,5 @@
 // Vitest runs this file before each test file.
-import { statSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RUN_FACTOR, SEED } from "./seed.ts";
 
 fc.configureGlobal({
@@ -9,6 +8,3 @@ fc.configureGlobal({
   // Otherwise a generator stops at about ten items, whatever its `maxLength` is.
   defaultSizeToMaxWhenMaxSpecified: true,
 });
-
-// Node 22.12 resolves no symlink in an import while its last `stat` was that of a socket. The previous test file may have ended that way.
-statSync(".");

@@ -12,7 +12,7 @@ const script = new URL("../../../scripts/choose-node.mjs", import.meta.url).href
 const { chooseNode } = (await import(script)) as { chooseNode: ChooseNode };
 
 const OLD = { versions: { node: "20.20.2" }, execPath: "/usr/bin/node" };
-const NEW = { versions: { node: "24.11.0" }, execPath: "/usr/bin/node" };
+const NEW = { versions: { node: "26.0.0" }, execPath: "/usr/bin/node" };
 const NO_LIBRARY = `echo "node: error while loading shared libraries: libatomic.so.1: cannot open" >&2; exit 127`;
 
 /** A `node_modules` whose pinned Node is this shell script. */
@@ -40,8 +40,8 @@ test("falls back to a recent current Node if the pinned Node lacks a library", (
 });
 
 test.each([
-  ["a library", NO_LIBRARY, /apt-get install libatomic1.*or run this with Node 24.11.*20\.20\.2/u],
-  ["its C library", "exit 127", /C library.*or run this with Node 24.11/u],
+  ["a library", NO_LIBRARY, /apt-get install libatomic1.*or run this with Node 26.*20\.20\.2/u],
+  ["its C library", "exit 127", /C library.*or run this with Node 26/u],
 ])(
   "returns instructions if the pinned Node lacks %s and the current Node is too old",
   (_, body, message) => {

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 type Options = Record<string, unknown>;
@@ -71,13 +71,13 @@ test("the table covers every resolver", () => {
   expect([...resolvers.keys()].toSorted()).toEqual(Object.keys(USAGES).toSorted());
 });
 
-test.each(Object.entries(USAGES))("%s treats undefined as the default", (name, usage) => {
+test.each(Object.entries(USAGES))("%s treats undefined as the default", async (name, usage) => {
   const { before = [], after = [], required = {}, derived = [], samples } = usage;
   const resolve = (options: Options): Options =>
     (resolvers.get(name) as Resolve)(...before, { ...options, ...required }, ...after);
   const defaults = resolve({});
   const names = Object.keys(defaults).filter((key) => !derived.includes(key));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.subarray(names), (unset) => {
       const withUndefined = { ...samples };
       const without = { ...samples };

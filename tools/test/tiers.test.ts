@@ -7,12 +7,9 @@ import { expect, test } from "vitest";
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
 
-const { TIERS, SHARED_EXCEPT, OLDEST_NODE, FULL_ONLY } = (await import(
-  join(root, "scripts/tiers.mjs")
-)) as {
+const { TIERS, SHARED_EXCEPT, FULL_ONLY } = (await import(join(root, "scripts/tiers.mjs"))) as {
   TIERS: Record<string, readonly string[]>;
   SHARED_EXCEPT: Record<string, readonly string[]>;
-  OLDEST_NODE: readonly string[];
   FULL_ONLY: readonly string[];
 };
 /** The tiers of `npm test`. */
@@ -54,7 +51,7 @@ test("each isolated file is in its tier, and each file that CI selects exists", 
   }
   const isUsed = (prefix: string): boolean =>
     listed.some(({ source }) => source.startsWith(prefix));
-  expect([...OLDEST_NODE, ...FULL_ONLY].filter((prefix) => !isUsed(prefix))).toEqual([]);
+  expect(FULL_ONLY.filter((prefix) => !isUsed(prefix))).toEqual([]);
 });
 
 test.each(Object.keys(TIERS).filter((tier) => !FAST.includes(tier)))(

@@ -7,10 +7,9 @@ if (!existsSync(new URL("../dist", import.meta.url))) {
   );
   process.exit(1);
 }
-const [major, minor] = process.versions.node.split(".").map(Number);
-if (major < 24 || (major === 24 && minor < 11)) {
+if (Number.parseInt(process.versions.node, 10) < 26) {
   process.stderr.write(
-    `dt needs Node 24.11 or later, but this is Node ${process.versions.node} (${process.execPath}). ` +
+    `dt needs Node 26 or later, but this is Node ${process.versions.node} (${process.execPath}). ` +
       "Upgrade Node, or use the server archive, which includes it.\n",
   );
   process.exit(1);

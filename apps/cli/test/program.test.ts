@@ -15,7 +15,7 @@ it("reports an unsupported Node version in one sentence", () => {
     encoding: "utf8",
   });
   expect([status, stdout]).toEqual([1, ""]);
-  expect(stderr).toMatch(/^dt needs Node 24\.11 or later, but this is Node 20\.20\.2 .*\n$/u);
+  expect(stderr).toMatch(/^dt needs Node 26 or later, but this is Node 20\.20\.2 .*\n$/u);
 });
 
 it("dt server runs with the Node flags of a server process", NEEDS_LINUX, async () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Color, type Leaf, Sample } from "./src/gen/sample.ts";
 
 const uint32 = fc.nat({ max: 0xffff_ffff });

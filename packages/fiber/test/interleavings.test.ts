@@ -1,5 +1,5 @@
 // The guarantees of the primitives must hold for every order of ready fibers.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import {
@@ -25,8 +25,8 @@ function seededWorld(seed: number): World {
   return new World({ policy: new SeededPolicy(seed), turnBudget: 1 + (seed % 5) });
 }
 
-test("a channel with both kinds of takers delivers every item exactly once", () => {
-  fc.assert(
+test("a channel with both kinds of takers delivers every item exactly once", async () => {
+  await fc.assert(
     fc.property(seeds, fc.integer({ min: 1, max: 4 }), delays, (seed, capacity, waits) => {
       const world = seededWorld(seed);
       const channel = new FiberChannel<[producer: number, seq: number]>(capacity, "items");
@@ -69,8 +69,8 @@ test("a channel with both kinds of takers delivers every item exactly once", () 
   );
 });
 
-test("a single consumer sees each producer's items exactly once and in order", () => {
-  fc.assert(
+test("a single consumer sees each producer's items exactly once and in order", async () => {
+  await fc.assert(
     fc.property(seeds, fc.integer({ min: 1, max: 4 }), delays, (seed, capacity, waits) => {
       const world = seededWorld(seed);
       const channel = new FiberChannel<[producer: number, seq: number]>(capacity, "items");
@@ -108,8 +108,8 @@ test("a single consumer sees each producer's items exactly once and in order", (
   );
 });
 
-test("a lock has one holder and is granted in the order of the requests", () => {
-  fc.assert(
+test("a lock has one holder and is granted in the order of the requests", async () => {
+  await fc.assert(
     fc.property(seeds, delays, (seed, waits) => {
       const world = seededWorld(seed);
       const lock = new FiberLock("lock");
@@ -139,8 +139,8 @@ test("a lock has one holder and is granted in the order of the requests", () => 
   );
 });
 
-test("a read-write lock keeps writers exclusive and leaves no fiber waiting", () => {
-  fc.assert(
+test("a read-write lock keeps writers exclusive and leaves no fiber waiting", async () => {
+  await fc.assert(
     fc.property(seeds, delays, (seed, waits) => {
       const world = seededWorld(seed);
       const lock = new FiberReadWriteLock("lock");
@@ -180,8 +180,8 @@ test("a read-write lock keeps writers exclusive and leaves no fiber waiting", ()
   );
 });
 
-test("with interrupts and timeouts, every signal wakes exactly one current waiter", () => {
-  fc.assert(
+test("with interrupts and timeouts, every signal wakes exactly one current waiter", async () => {
+  await fc.assert(
     fc.property(seeds, delays, (seed, waits) => {
       const world = seededWorld(seed);
       const condition = new FiberCondition("condition");

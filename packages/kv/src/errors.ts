@@ -40,32 +40,32 @@ export type KvFault =
    */
   | {
       readonly code:
-        /**
-         * Another client edited, published or assigned first. `fault.problems` names the author and the
-         * keys.
-         * Remedy: Call `state()` again, and review the changes.
-         */
-        | "DT_KV_RELEASE_CONFLICT"
-        /**
-         * A release record was edited directly or written by a later version.
-         * Remedy: Restore the named key with `dt kv rollback`, or delete it.
-         */
-        | "DT_KV_RELEASE_DAMAGED"
-        /**
-         * A release violates the namespace's JSON Schema, or the schema is invalid or exceeds a limit.
-         * Remedy: Fix each item of `fault.problems`.
-         */
-        | "DT_KV_RELEASE_INVALID"
-        /**
-         * Too many schema checks are pending, or their worker thread failed.
-         * Remedy: Retry, or check `cause`.
-         */
-        | "DT_KV_RELEASE_UNCHECKED"
-        /**
-         * The release does not exist or is no longer kept.
-         * Remedy: Check `history()`.
-         */
-        | "DT_KV_RELEASE_UNKNOWN";
+          /**
+           * Another client edited, published or assigned first. `fault.problems` names the author and the
+           * keys.
+           * Remedy: Call `state()` again, and review the changes.
+           */
+          | "DT_KV_RELEASE_CONFLICT"
+          /**
+           * A release record was edited directly or written by a later version.
+           * Remedy: Restore the named key with `dt kv rollback`, or delete it.
+           */
+          | "DT_KV_RELEASE_DAMAGED"
+          /**
+           * A release violates the namespace's JSON Schema, or the schema is invalid or exceeds a limit.
+           * Remedy: Fix each item of `fault.problems`.
+           */
+          | "DT_KV_RELEASE_INVALID"
+          /**
+           * Too many schema checks are pending, or their worker thread failed.
+           * Remedy: Retry, or check `cause`.
+           */
+          | "DT_KV_RELEASE_UNCHECKED"
+          /**
+           * The release does not exist or is no longer kept.
+           * Remedy: Check `history()`.
+           */
+          | "DT_KV_RELEASE_UNKNOWN";
       readonly problems: readonly string[];
       /** Set if the problems are violations of the namespace's schema. */
       readonly violatesSchema?: boolean;
@@ -73,26 +73,26 @@ export type KvFault =
   /** The local settings file is unusable, the settings fail their schema or a health check, the cluster is unavailable, or a namespace does not exist. */
   | {
       readonly code:
-        /**
-         * The local settings file is corrupt, unreadable or unwritable.
-         * Remedy: Check the file. The next change rewrites it.
-         */
-        | "DT_KV_SETTINGS_FILE"
-        /**
-         * The stored settings fail validation, or `dt config` cannot export or apply them, or its command fails a health check.
-         * Remedy: Fix each item of `fault.problems`.
-         */
-        | "DT_KV_SETTINGS_INVALID"
-        /**
-         * The settings could not be loaded from the cluster.
-         * Remedy: Check `cause`. The client keeps retrying.
-         */
-        | "DT_KV_SETTINGS_LOCAL"
-        /**
-         * A namespace was deleted or never existed.
-         * Remedy: Check its name and the `releases` option, or publish it.
-         */
-        | "DT_KV_SETTINGS_MISSING";
+          /**
+           * The local settings file is corrupt, unreadable or unwritable.
+           * Remedy: Check the file. The next change rewrites it.
+           */
+          | "DT_KV_SETTINGS_FILE"
+          /**
+           * The stored settings fail validation, or `dt config` cannot export or apply them, or its command fails a health check.
+           * Remedy: Fix each item of `fault.problems`.
+           */
+          | "DT_KV_SETTINGS_INVALID"
+          /**
+           * The settings could not be loaded from the cluster.
+           * Remedy: Check `cause`. The client keeps retrying.
+           */
+          | "DT_KV_SETTINGS_LOCAL"
+          /**
+           * A namespace was deleted or never existed.
+           * Remedy: Check its name and the `releases` option, or publish it.
+           */
+          | "DT_KV_SETTINGS_MISSING";
       readonly problems: readonly string[];
     };
 

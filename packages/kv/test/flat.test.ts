@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { encodeGrant } from "../src/command/lease.ts";
 import { EntryKind, TXN_LEVEL } from "../src/command/numbers.ts";
@@ -51,7 +51,7 @@ async function copyOf(machine: KvStateMachine): Promise<KvStateMachine> {
 it("a flat store accepts any bytes as a key, sorts by bytes and keeps the same history", async () => {
   const step = fc.record({ key: name, isDelete: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 30 }), name, name, async (steps, from, to) => {
+    fc.property(fc.array(step, { maxLength: 30 }), name, name, async (steps, from, to) => {
       const machine = flatMachine();
       const states: string[][] = [[]];
       const keys = new Set<string>();

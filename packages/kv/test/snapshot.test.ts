@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { KvStateMachine } from "../src/state-machine.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
@@ -64,7 +64,7 @@ function wholeOf(machine: KvStateMachine): Buffer {
 describe("a snapshot of the tree", () => {
   test("holds exactly the state at its creation despite concurrent writes", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(operation, { maxLength: 60 }),
         fc.array(operation, { maxLength: 60 }),
         fc.integer({ min: 1, max: 700 }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { PRIORITIES, UNIQUE_POLICIES } from "../src/batch/job-headers.ts";
 import type { GivenJob } from "../src/command/work.ts";
@@ -113,7 +113,9 @@ it.each([
     const model = new ReferenceScheduler(keyConcurrency);
     let deliveries = 0;
 
-    for (const { kind, pick, key, priority, delayMs, ...step } of fc.sample(STEP, 1200)) {
+    for (const { kind, pick, key, priority, delayMs, ...step } of await fc.sample(STEP, {
+      numRuns: 1200,
+    })) {
       pass(10);
       const job = model.jobs[pick % model.jobs.length];
       const ref = { partition: 0, offset: job?.offset ?? 0 };

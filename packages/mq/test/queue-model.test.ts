@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { PRIORITIES } from "../src/batch/job-headers.ts";
 import type { GivenJob } from "../src/command/work.ts";
@@ -50,7 +50,9 @@ it(
           KEY_CONCURRENCY);
     const without = (job: ModelJob | undefined) => jobs.filter((other) => other !== job);
 
-    for (const { kind, pick, key, id, priority, delayMs } of fc.sample(step, 2500)) {
+    for (const { kind, pick, key, id, priority, delayMs } of await fc.sample(step, {
+      numRuns: 2500,
+    })) {
       if (kind === "send" && jobs.length < 40) {
         const unique = pick % 2 === 0 ? "ignore" : "replace";
         const sent = await queue.send("", { key, priority, delayMs, ...(id && { id, unique }) });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { NO_JOB_HEADERS } from "../src/batch/job-headers.ts";
 import { decodePartition, encodePartition } from "../src/partition/partition-snapshot.ts";
@@ -58,8 +58,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("lead" as const) }) },
 );
 
-it("delivers due, unfinished jobs to one worker at a time, whatever workers and leaders do", () => {
-  fc.assert(
+it("delivers due, unfinished jobs to one worker at a time, whatever workers and leaders do", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: "max" }), (steps) => {
       let state = new PartitionState();
       let due = new DueJobs<OpenJob>();

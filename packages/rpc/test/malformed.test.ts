@@ -1,5 +1,5 @@
 import { until } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { Status } from "../src/index.ts";
@@ -180,7 +180,7 @@ test("N6 arbitrary bytes do not stop the server from serving others", async () =
   const offer = encodeOffer(RAW_IDENTITY, RAW_LIMITS);
   const request = Buffer.from("0000000e1100010000000001000000006869", "hex");
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.boolean(),
       fc.array(
         fc.oneof(

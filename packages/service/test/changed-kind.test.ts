@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, fetchHandler } from "../src/index.ts";
-import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { Cluster } from "./cluster.kit.ts";
 
 function pages(counts: boolean) {
   return defineService({
@@ -17,27 +17,23 @@ function pages(counts: boolean) {
   });
 }
 
-test(
-  "a connected client follows a method that changes its kind, and GET never writes",
-  NEEDS_SQLITE,
-  async () => {
-    const cluster = await Cluster.start(pages(false), 1);
-    const client = await cluster.connect(pages(false));
-    const handle = fetchHandler(await cluster.connect(pages(false)), {
-      methods: ["page"],
-      caller: () => "web",
-    });
-    const get = async () => (await handle(new Request("http://localhost/page?input=1"))).status;
-    await cluster.deploy(pages(true));
-    expect([await get(), await get()]).toEqual([501, 405]);
-    await expect(client.page.watch(123).next()).rejects.toMatchObject({
-      code: "DT_SERVICE_UNSUPPORTED",
-    });
-    expect(await client.page(123)).toBe("123 anonymous: 1");
-    await cluster.deploy(pages(false));
-    expect(await client.page(123)).toBe("123 anonymous: 0");
-    expect(await client.page(123, { caller: "ann" })).toBe("123 ann 0");
-    expect((await client.page.watch(123).next()).value).toBe("123 anonymous: 0");
-    expect(await get()).toBe(200);
-  },
-);
+test("a connected client follows a method that changes its kind, and GET never writes", async () => {
+  const cluster = await Cluster.start(pages(false), 1);
+  const client = await cluster.connect(pages(false));
+  const handle = fetchHandler(await cluster.connect(pages(false)), {
+    methods: ["page"],
+    caller: () => "web",
+  });
+  const get = async () => (await handle(new Request("http://localhost/page?input=1"))).status;
+  await cluster.deploy(pages(true));
+  expect([await get(), await get()]).toEqual([501, 405]);
+  await expect(client.page.watch(123).next()).rejects.toMatchObject({
+    code: "DT_SERVICE_UNSUPPORTED",
+  });
+  expect(await client.page(123)).toBe("123 anonymous: 1");
+  await cluster.deploy(pages(false));
+  expect(await client.page(123)).toBe("123 anonymous: 0");
+  expect(await client.page(123, { caller: "ann" })).toBe("123 ann 0");
+  expect((await client.page.watch(123).next()).value).toBe("123 anonymous: 0");
+  expect(await get()).toBe(200);
+});

@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import { ClusterAdmin } from "@dt/cluster";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
-import { needs, QUICK, type Requirement, until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import {
@@ -15,10 +15,6 @@ import {
   serve,
 } from "../src/index.ts";
 
-export const NEEDS_SQLITE: Requirement = needs(
-  "Node 24.11",
-  Number.parseInt(process.versions.node) >= 24,
-);
 export const TIMEOUT = { timeoutMs: 60_000 };
 
 /** A logger that keeps each error as its message and its fields. */

@@ -3,7 +3,7 @@ import { until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { defineService, type ServiceClient } from "../src/index.ts";
-import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, TIMEOUT } from "./cluster.kit.ts";
 import {
   addSame,
   addUnique,
@@ -36,7 +36,7 @@ function load(client: ServiceClient<typeof V1>, lastId = 0) {
   return { stop: () => ((isRunning = false), done.then(() => next)) };
 }
 
-describe("a service with a database", NEEDS_SQLITE, () => {
+describe("a service with a database", () => {
   test("adds a column that an existing write fills, and rolls back, without a failed call", async () => {
     const cluster = await Cluster.start(V1, 3);
     const client = await cluster.connect(V1);

@@ -5,7 +5,6 @@ import type { Database } from "../src/index.ts";
 import { splitEffects } from "../src/replica/effect-log.ts";
 import { EntryKind } from "../src/replica/entries.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { NEEDS_SQLITE } from "./cluster.kit.ts";
 import { openReplica, openSqlite } from "./replica.kit.ts";
 
 const SCHEMA = "CREATE TABLE t (id INTEGER PRIMARY KEY, value UNIQUE)";
@@ -15,7 +14,7 @@ const add = (value: string) => (db: Database) =>
 const values = (db: Database) =>
   db.all`SELECT quote(value) AS text FROM t ORDER BY id`.map(({ text }) => text);
 
-describe("effects", NEEDS_SQLITE, () => {
+describe("effects", () => {
   test.each<[string, (db: Database) => unknown]>([
     [
       "the clock and random ids",

@@ -7,7 +7,7 @@ import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { type Database, defineService, importDatabase } from "../src/index.ts";
 import { exportService } from "../src/internal.ts";
-import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, TIMEOUT } from "./cluster.kit.ts";
 
 const TARGET = { name: "notes", groupId: 2 };
 
@@ -24,39 +24,35 @@ function notes(migration: string | ((db: Database) => void)) {
   });
 }
 
-test(
-  "the import accepts an export, and an export that is canceled or interrupted leaves no copy",
-  NEEDS_SQLITE,
-  async () => {
-    const Notes = notes("CREATE VIRTUAL TABLE notes USING fts5 (text); CREATE TABLE files (bytes)");
-    const cluster = await Cluster.start(Notes, 1);
-    const client = await cluster.connect(Notes);
-    await client.add();
-    await using raft = new RaftClient({ endpoints: cluster.endpoints, ...TIMEOUT });
-    const file = join(cluster.directory, "notes.db");
-    await writeFile(file, exportService(raft, TARGET));
-    const Imported = notes(importDatabase(file));
-    expect(await (await (await Cluster.start(Imported, 1)).connect(Imported)).find()).toBe(1);
+test("the import accepts an export, and an export that is canceled or interrupted leaves no copy", async () => {
+  const Notes = notes("CREATE VIRTUAL TABLE notes USING fts5 (text); CREATE TABLE files (bytes)");
+  const cluster = await Cluster.start(Notes, 1);
+  const client = await cluster.connect(Notes);
+  await client.add();
+  await using raft = new RaftClient({ endpoints: cluster.endpoints, ...TIMEOUT });
+  const file = join(cluster.directory, "notes.db");
+  await writeFile(file, exportService(raft, TARGET));
+  const Imported = notes(importDatabase(file));
+  expect(await (await (await Cluster.start(Imported, 1)).connect(Imported)).find()).toBe(1);
 
-    const copies = (): string[] => globSync("**/*.export*", { cwd: cluster.directory });
-    await client.grow();
-    const canceled = exportService(raft, TARGET);
-    await canceled.next();
-    await client.add();
-    await expect(exportService(raft, TARGET).next()).rejects.toThrow("one export at a time");
-    expect(copies()).toHaveLength(1);
-    await canceled.return(null);
-    await expect.poll(copies).toEqual([]);
+  const copies = (): string[] => globSync("**/*.export*", { cwd: cluster.directory });
+  await client.grow();
+  const canceled = exportService(raft, TARGET);
+  await canceled.next();
+  await client.add();
+  await expect(exportService(raft, TARGET).next()).rejects.toThrow("one export at a time");
+  expect(copies()).toHaveLength(1);
+  await canceled.return(null);
+  await expect.poll(copies).toEqual([]);
 
-    const interrupted = await until("the next export", () => {
-      const chunks = exportService(raft, TARGET);
-      return chunks.next().then(
-        () => chunks,
-        () => null,
-      );
-    });
-    await cluster.deploy(Notes);
-    await expect(buffer(interrupted)).rejects.toThrow("the export was interrupted");
-    expect(copies()).toEqual([]);
-  },
-);
+  const interrupted = await until("the next export", () => {
+    const chunks = exportService(raft, TARGET);
+    return chunks.next().then(
+      () => chunks,
+      () => null,
+    );
+  });
+  await cluster.deploy(Notes);
+  await expect(buffer(interrupted)).rejects.toThrow("the export was interrupted");
+  expect(copies()).toEqual([]);
+});

@@ -12,7 +12,6 @@ import {
 } from "../src/index.ts";
 import { CHECKED } from "../src/replica/capabilities.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { NEEDS_SQLITE } from "./cluster.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 import { seatsInDatabase, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
 
@@ -34,8 +33,8 @@ async function restore(service: ReplicatedService, state: string) {
   };
 }
 
-for (const { state, seats, requirement } of VARIANTS.slice(0, 2)) {
-  test(`a stored snapshot and stored inputs open with state in ${state}`, requirement, async () => {
+for (const { state, seats } of VARIANTS.slice(0, 2)) {
+  test(`a stored snapshot and stored inputs open with state in ${state}`, async () => {
     const { replica, apply } = await restore(seats(), state);
     expect(replica.progress.pending()).toEqual([CHECKED]);
     expect(apply(BOOK, '["anonymous:",{"seat":7,"user":"bob"}]')).toMatch(/^TAKEN/u);
@@ -49,14 +48,14 @@ for (const { state, seats, requirement } of VARIANTS.slice(0, 2)) {
   });
 }
 
-test("stored inputs keep their random values", NEEDS_SQLITE, async () => {
+test("stored inputs keep their random values", async () => {
   const { apply, code } = await restore(seatsInSqlite(), "sqlite");
   apply(BOOK, '["anonymous:",{"seat":8,"user":"bob"}]');
   apply(BOOK, '{"c":"anonymous:","v":1,"f":0,"s":"a","i":{"seat":9,"user":"bob"}}');
   expect([code(8), code(9)]).toEqual([-565, -785]);
 });
 
-test("stored effects apply, and inputs after the switch are declined", NEEDS_SQLITE, async () => {
+test("stored effects apply, and inputs after the switch are declined", async () => {
   const { replica, apply, code } = await restore(seatsInDatabase(), "sqlite");
   apply(0, '["checked inputs","effects in the log"]');
   expect(apply(BOOK, '["anonymous:",{"seat":8,"user":"bob"}]')).toBe("declined");
@@ -70,27 +69,23 @@ test("stored effects apply, and inputs after the switch are declined", NEEDS_SQL
   expect(() => code(9)).toThrow("no such table");
 });
 
-test(
-  "stored effects of level 5 apply, and segments need all their parts",
-  NEEDS_SQLITE,
-  async () => {
-    const { apply, code } = await restore(seatsInDatabase(), "sqlite");
-    apply(0, '["checked inputs","effects in the log"]');
-    apply(
-      3,
-      '["","a",1e12,"",["INSERT INTO seats (seat, user) VALUES (9, ?)"],[[0,0,1,"bob"]],null,5,0]',
-    );
-    const segment = Buffer.from(
-      "LwAAAAsVgFtbIlVQREFURSBzZWF0cyBTRVQgY29kZSA9ID8iXSxbWzAsMCwyLDVdXV0D",
-      "base64",
-    );
-    const last = '["a","b",1e12,"",[],[],{"enables":["migration 2"],"foreignKeys":true},5,2]';
-    apply(4, Buffer.concat([Buffer.from("#b 0\n"), segment.subarray(0, 2)]));
-    expect([apply(1, last), code(9)]).toEqual(["declined", 685]);
-    apply(4, Buffer.concat([Buffer.from("#b 1\n"), segment.subarray(2)]));
-    expect([apply(1, last), code(9)]).toEqual([undefined, 5]);
-  },
-);
+test("stored effects of level 5 apply, and segments need all their parts", async () => {
+  const { apply, code } = await restore(seatsInDatabase(), "sqlite");
+  apply(0, '["checked inputs","effects in the log"]');
+  apply(
+    3,
+    '["","a",1e12,"",["INSERT INTO seats (seat, user) VALUES (9, ?)"],[[0,0,1,"bob"]],null,5,0]',
+  );
+  const segment = Buffer.from(
+    "LwAAAAsVgFtbIlVQREFURSBzZWF0cyBTRVQgY29kZSA9ID8iXSxbWzAsMCwyLDVdXV0D",
+    "base64",
+  );
+  const last = '["a","b",1e12,"",[],[],{"enables":["migration 2"],"foreignKeys":true},5,2]';
+  apply(4, Buffer.concat([Buffer.from("#b 0\n"), segment.subarray(0, 2)]));
+  expect([apply(1, last), code(9)]).toEqual(["declined", 685]);
+  apply(4, Buffer.concat([Buffer.from("#b 1\n"), segment.subarray(2)]));
+  expect([apply(1, last), code(9)]).toEqual([undefined, 5]);
+});
 
 /** Written by 0.5.0: an import of `source` and two scripts, which level 6 would run differently. The snapshot follows the import. */
 type Migrated = { source: string; scripts: string[]; queries: string[] } & Record<
@@ -100,7 +95,6 @@ type Migrated = { source: string; scripts: string[]; queries: string[] } & Recor
 
 test.each(["database", "state"] as const)(
   "the migrations of 0.5.0 replay as they ran with %s",
-  NEEDS_SQLITE,
   async (kind) => {
     const stored = readFileSync(
       new URL("../../test/golden/migrations-0.5.0.json.gz", import.meta.url),

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, importDatabase } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { Cluster } from "./cluster.kit.ts";
 
 const SOURCE = `
   CREATE TABLE orders (id INTEGER PRIMARY KEY AUTOINCREMENT, user REFERENCES users DEFERRABLE INITIALLY DEFERRED, twice AS (2 * id));
@@ -43,41 +43,37 @@ const QUERIES = [
   "SELECT a.id, b.id FROM orders AS a JOIN orders AS b ON b.id = a.id + 1 LIMIT 2",
 ];
 
-test(
-  "an existing file becomes the state of every replica, and is not needed afterwards",
-  NEEDS_SQLITE,
-  async () => {
-    const file = join(scratchDirectory(), "old.db");
-    const source = new (loadSqlite().DatabaseSync)(file, { returnArrays: true });
-    source.exec(SOURCE);
-    const expected = QUERIES.map((sql) => source.prepare(sql).all());
-    source.close();
-    const Shop = defineService({
-      name: "shop",
-      database: "sqlite",
-      migrations: [importDatabase(file)],
-      methods: ({ write, read }) => ({
-        query: read(z.string(), (db, sql) => db.values(sql)),
-        order: write((db) => {
-          const sql = "INSERT INTO orders (user) VALUES ('ann') RETURNING id, twice";
-          return [db.values(sql), db.all(sql)];
-        }),
+test("an existing file becomes the state of every replica, and is not needed afterwards", async () => {
+  const file = join(scratchDirectory(), "old.db");
+  const source = new (loadSqlite().DatabaseSync)(file, { returnArrays: true });
+  source.exec(SOURCE);
+  const expected = QUERIES.map((sql) => source.prepare(sql).all());
+  source.close();
+  const Shop = defineService({
+    name: "shop",
+    database: "sqlite",
+    migrations: [importDatabase(file)],
+    methods: ({ write, read }) => ({
+      query: read(z.string(), (db, sql) => db.values(sql)),
+      order: write((db) => {
+        const sql = "INSERT INTO orders (user) VALUES ('ann') RETURNING id, twice";
+        return [db.values(sql), db.all(sql)];
       }),
-    });
-    const cluster = await Cluster.start(Shop, 3);
-    const client = await cluster.connect(Shop);
-    await client.query("SELECT 1");
-    await cluster.settled();
-    expect([...cluster.warnings.values()].join()).toContain("recreates notes without the modifier");
-    rmSync(file);
-    await cluster.deploy(Shop, [3]);
-    await cluster.lead(3);
-    expect(await Promise.all(QUERIES.map((sql) => client.query(sql)))).toEqual(expected);
-    expect(await client.order()).toEqual([[[1501, 3002]], [{ id: 1502, twice: 3004 }]]);
-  },
-);
+    }),
+  });
+  const cluster = await Cluster.start(Shop, 3);
+  const client = await cluster.connect(Shop);
+  await client.query("SELECT 1");
+  await cluster.settled();
+  expect([...cluster.warnings.values()].join()).toContain("recreates notes without the modifier");
+  rmSync(file);
+  await cluster.deploy(Shop, [3]);
+  await cluster.lead(3);
+  expect(await Promise.all(QUERIES.map((sql) => client.query(sql)))).toEqual(expected);
+  expect(await client.order()).toEqual([[[1501, 3002]], [{ id: 1502, twice: 3004 }]]);
+});
 
-test("an import names a missing file, and rejects text that it would change", NEEDS_SQLITE, () => {
+test("an import names a missing file, and rejects text that it would change", () => {
   const file = join(scratchDirectory(), "old.db");
   const run = () =>
     importDatabase(file, { rejectTimeZones: true })({ run() {}, get() {} } as never);

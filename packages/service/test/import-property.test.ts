@@ -6,7 +6,6 @@ import { expect, test } from "vitest";
 import { importDatabase } from "../src/index.ts";
 import { DatabaseExport } from "../src/inspection/database-export.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { NEEDS_SQLITE } from "./cluster.kit.ts";
 import { openSqlite } from "./replica.kit.ts";
 
 const FIRST_SEED = Number(process.env["DT_PROPERTY_SEED"] ?? 1);
@@ -75,7 +74,6 @@ function generate(seed: number) {
 
 test.each(Array.from({ length: RUNS }, (_, at) => FIRST_SEED + at))(
   "a file, its import, and the import of an export give the same results with seed %i",
-  NEEDS_SQLITE,
   async (seed) => {
     const { script, queries, writes } = generate(seed);
     const [file, exported] = [join(scratchDirectory(), "a.db"), join(scratchDirectory(), "b.db")];

@@ -12,26 +12,22 @@ async function next<T>(results: AsyncGenerator<T, void>): Promise<T> {
   return (await results.next()).value as T;
 }
 
-for (const { state, seats, requirement } of VARIANTS) {
-  test(
-    `with state in ${state}, a live read yields only changes, and only the newest`,
-    requirement,
-    async () => {
-      const Seats = seats({ shards: 2, shardBy: "seat" });
-      const client = await (await Cluster.start(Seats, 1)).connect(Seats);
-      const owners = client.owner.watch(1);
-      const counts = client.count.watch(undefined, { shard: 1 });
-      expect([await next(owners), await next(counts)]).toEqual([null, 0]);
-      const owner = next(owners);
-      await client.book({ seat: 2, user: "bob" });
-      await client.book({ seat: 1, user: "ann" });
-      expect(await owner).toBe("ann");
-      await client.book({ seat: 3, user: "eve" });
-      // This result follows the one of `counts` on the same connection.
-      expect(await next(client.count.watch(undefined, { shard: 1 }))).toBe(3);
-      expect(await next(counts)).toBe(3);
-    },
-  );
+for (const { state, seats } of VARIANTS) {
+  test(`with state in ${state}, a live read yields only changes, and only the newest`, async () => {
+    const Seats = seats({ shards: 2, shardBy: "seat" });
+    const client = await (await Cluster.start(Seats, 1)).connect(Seats);
+    const owners = client.owner.watch(1);
+    const counts = client.count.watch(undefined, { shard: 1 });
+    expect([await next(owners), await next(counts)]).toEqual([null, 0]);
+    const owner = next(owners);
+    await client.book({ seat: 2, user: "bob" });
+    await client.book({ seat: 1, user: "ann" });
+    expect(await owner).toBe("ann");
+    await client.book({ seat: 3, user: "eve" });
+    // This result follows the one of `counts` on the same connection.
+    expect(await next(client.count.watch(undefined, { shard: 1 }))).toBe(3);
+    expect(await next(counts)).toBe(3);
+  });
 }
 
 test("a live read never goes backwards across failovers, and fails when its leader has lost the quorum", async () => {

@@ -21,7 +21,7 @@ import { encodeJson, EntryKind } from "../src/replica/entries.ts";
 import { InputLog } from "../src/replica/input-log.ts";
 import { InputWriter } from "../src/shard/input-writer.ts";
 import { ShardContext } from "../src/shard/shard-context.ts";
-import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { Cluster } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 
@@ -521,7 +521,7 @@ describe("state in memory", () => {
   });
 });
 
-describe('state: "sqlite"', NEEDS_SQLITE, () => {
+describe('state: "sqlite"', () => {
   const V1 = notes("inputs", [TABLE], addSame);
 
   test("by default stops a replica before it stores the failure of a write that needs its migration", async () => {
@@ -669,7 +669,6 @@ describe('state: "sqlite"', NEEDS_SQLITE, () => {
 
 test.each(["state", "database"])(
   "with %s in SQLite, shards draw different random values",
-  NEEDS_SQLITE,
   async (key) => {
     const Ids = defineService({
       name: "ids",

@@ -3,7 +3,6 @@ import { TIMEOUT_MS } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, test } from "vitest";
 import { connect, defineService, serve, type StateBuilders } from "../src/index.ts";
-import { NEEDS_SQLITE } from "./cluster.kit.ts";
 
 const of = (tenant: string) => ({ metadata: { tenant } });
 const methods = <State>({ read, write }: StateBuilders<State>) => ({
@@ -25,29 +24,25 @@ test("a method without state gets the call's metadata", async () => {
   expect([await client.tenant(undefined, of("a")), await client.tenant()]).toEqual(["a", "b"]);
 });
 
-test(
-  "reads and writes get it, and live reads with different metadata share no result",
-  NEEDS_SQLITE,
-  async () => {
-    const service = defineService({
-      name: "rows",
-      database: "sqlite",
-      migrations: [],
-      methods: (builders) => methods(builders),
-    });
-    await using server = await serve(service, await oneNode());
-    await using client = await connect(service, server.endpoint, { timeoutMs: TIMEOUT_MS });
-    expect([
-      await client.write(undefined, of("a")),
-      await client.read(undefined, of("b")),
-      await client.read(),
-    ]).toEqual(["a", "b", "none"]);
-    const first = await Promise.all(
-      ["a", "b"].map((tenant) => client.read.watch(undefined, of(tenant)).next()),
-    );
-    expect(first.map(({ value }) => value)).toEqual(["a", "b"]);
-  },
-);
+test("reads and writes get it, and live reads with different metadata share no result", async () => {
+  const service = defineService({
+    name: "rows",
+    database: "sqlite",
+    migrations: [],
+    methods: (builders) => methods(builders),
+  });
+  await using server = await serve(service, await oneNode());
+  await using client = await connect(service, server.endpoint, { timeoutMs: TIMEOUT_MS });
+  expect([
+    await client.write(undefined, of("a")),
+    await client.read(undefined, of("b")),
+    await client.read(),
+  ]).toEqual(["a", "b", "none"]);
+  const first = await Promise.all(
+    ["a", "b"].map((tenant) => client.read.watch(undefined, of(tenant)).next()),
+  );
+  expect(first.map(({ value }) => value)).toEqual(["a", "b"]);
+});
 
 test("a write that runs on every replica cannot read it, but an interceptor can", async () => {
   const service = defineService({

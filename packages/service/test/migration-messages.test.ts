@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { type Database, defineService, importDatabase } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, TIMEOUT } from "./cluster.kit.ts";
 import { openSqlite } from "./replica.kit.ts";
 
 type Migration = string | ((db: Database) => void);
@@ -41,7 +41,7 @@ function fileWith(sql: string): string {
   return file;
 }
 
-describe("migrations", NEEDS_SQLITE, () => {
+describe("migrations", () => {
   test("warn of each object of the final schema that will fail calls", async () => {
     const file = fileWith(`${TABLES};
       CREATE TRIGGER added AFTER INSERT ON old BEGIN SELECT "x"; END;

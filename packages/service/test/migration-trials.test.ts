@@ -6,7 +6,7 @@ import type { Prepared } from "../src/replica/effect-log.ts";
 import { EntryKind, failureOf, type Upgrade } from "../src/replica/entries.ts";
 import { MigrationPlan } from "../src/shard/migration-plan.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { errorLog, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { errorLog } from "./cluster.kit.ts";
 import { NOW, openReplica, openSqlite } from "./replica.kit.ts";
 
 type Migration = string | ((db: Database) => void);
@@ -68,7 +68,7 @@ async function leaderWith(first: string, later: Migration[], exactMigrations = f
   return { plan, rehearse, migrate, replica, apply, warnings };
 }
 
-describe("a migration", NEEDS_SQLITE, () => {
+describe("a migration", () => {
   test.each([
     ["UPDATE p SET id = -id; UPDATE p SET id = 3 + id; DROP TABLE junk", undefined],
     ["UPDATE p SET rowid = -id; UPDATE p SET oid = 3 + id -- no DROP TABLE", undefined],

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { type Database, defineService, serve } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { Cluster, errorLog, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, errorLog, TIMEOUT } from "./cluster.kit.ts";
 import { type Format, openSqlite } from "./replica.kit.ts";
 
 const SHOP = `
@@ -56,165 +56,156 @@ const USUAL = [
   ],
 ] as const;
 
-describe.each(["checked inputs", "effects"] as const)(
-  "with %s in the log",
-  NEEDS_SQLITE,
-  (format) => {
-    test.each(USUAL)("%s works, also after a restart", async (migration, query, value) => {
-      const { upgraded, replica, directory, read } = await migrate(format, migration);
+describe.each(["checked inputs", "effects"] as const)("with %s in the log", (format) => {
+  test.each(USUAL)("%s works, also after a restart", async (migration, query, value) => {
+    const { upgraded, replica, directory, read } = await migrate(format, migration);
+    expect(upgraded).toBeUndefined();
+    expect(read((db) => db.get(query))).toEqual({ value });
+    replica.close();
+    const { write } = await openSqlite(format, [SHOP, migration], directory);
+    expect(write((db) => db.get(query))).toEqual({ value });
+  });
+
+  test.each<[string, string | ((db: Database) => void)]>([
+    [
+      "SQLite's manual",
+      `PRAGMA foreign_keys=OFF; BEGIN TRANSACTION; ${REBUILD} PRAGMA foreign_key_check; COMMIT; PRAGMA foreign_keys=ON;`,
+    ],
+    [
+      "a schema tool",
+      `PRAGMA defer_foreign_keys=ON; PRAGMA foreign_keys = 0;--> next\n${REBUILD} PRAGMA foreign_keys=ON; PRAGMA defer_foreign_keys=OFF`,
+    ],
+    [
+      "a function",
+      (db) =>
+        ["PRAGMA foreign_keys = OFF", ...REBUILD.split(";").slice(0, -1)].forEach((sql) =>
+          db.run(sql),
+        ),
+    ],
+  ])(
+    "the table rebuild of %s keeps child rows, and foreign keys apply again afterwards",
+    async (_, migration) => {
+      const { upgraded, write, read } = await migrate(format, migration);
       expect(upgraded).toBeUndefined();
-      expect(read((db) => db.get(query))).toEqual({ value });
-      replica.close();
-      const { write } = await openSqlite(format, [SHOP, migration], directory);
-      expect(write((db) => db.get(query))).toEqual({ value });
-    });
-
-    test.each<[string, string | ((db: Database) => void)]>([
-      [
-        "SQLite's manual",
-        `PRAGMA foreign_keys=OFF; BEGIN TRANSACTION; ${REBUILD} PRAGMA foreign_key_check; COMMIT; PRAGMA foreign_keys=ON;`,
-      ],
-      [
-        "a schema tool",
-        `PRAGMA defer_foreign_keys=ON; PRAGMA foreign_keys = 0;--> next\n${REBUILD} PRAGMA foreign_keys=ON; PRAGMA defer_foreign_keys=OFF`,
-      ],
-      [
-        "a function",
-        (db) =>
-          ["PRAGMA foreign_keys = OFF", ...REBUILD.split(";").slice(0, -1)].forEach((sql) =>
-            db.run(sql),
-          ),
-      ],
-    ])(
-      "the table rebuild of %s keeps child rows, and foreign keys apply again afterwards",
-      async (_, migration) => {
-        const { upgraded, write, read } = await migrate(format, migration);
-        expect(upgraded).toBeUndefined();
-        expect(read(invoices)).toBe(3);
-        expect(write((db) => db.run`INSERT INTO invoices (customer) VALUES (2)`)).toContain(
-          "FOREIGN KEY",
-        );
-        write((db) => db.run`DELETE FROM customers`);
-        expect(read(invoices)).toBe(0);
-      },
-    );
-
-    test("a rebuild without the pragma cascades only with state, as 0.3.0 documents", async () => {
-      expect((await migrate(format, REBUILD)).read(invoices)).toBe(format === "effects" ? 3 : 0);
-    });
-
-    test("a rebuild that loses a parent fails, and changes nothing", async () => {
-      const lossy = `PRAGMA foreign_keys=OFF; ${REBUILD.replace("FROM customers", "FROM customers WHERE id > 1")}`;
-      const { upgraded, write, read } = await migrate(format, lossy);
-      expect(upgraded).toContain("a row of invoices has no parent in customers");
+      expect(read(invoices)).toBe(3);
+      expect(write((db) => db.run`INSERT INTO invoices (customer) VALUES (2)`)).toContain(
+        "FOREIGN KEY",
+      );
       write((db) => db.run`DELETE FROM customers`);
       expect(read(invoices)).toBe(0);
-    });
+    },
+  );
 
-    test("no input can store the current time in an index", async () => {
-      const { write, errors } = await migrate(
-        format,
-        "CREATE INDEX days ON customers (date(joined))",
-      );
-      const join = (time: string) =>
-        write((db) => db.run`INSERT INTO customers (joined) VALUES (${time})`.changes);
-      expect(join("2021-01-01")).toBe(1);
-      expect(join("NOW")).toContain("DT_SERVICE_FAILED");
-      expect(String(errors[0]?.["err"])).toContain("pass CURRENT_TIMESTAMP");
-      expect(
-        write((db) => db.get`SELECT date(CURRENT_TIMESTAMP) AS day, time('now') AS time`),
-      ).toEqual({ day: "2030-01-02", time: "03:04:05" });
-    });
+  test("a rebuild without the pragma cascades only with state, as 0.3.0 documents", async () => {
+    expect((await migrate(format, REBUILD)).read(invoices)).toBe(format === "effects" ? 3 : 0);
+  });
 
-    test.each(
-      [
-        "CREATE INDEX days ON customers (date(joined))",
-        "CREATE INDEX days ON customers (id) WHERE date(joined) > '2000'",
-        "ALTER TABLE customers ADD day TEXT AS (date(joined))",
-      ].flatMap((sql) => [5, 6].map((level) => [level, sql] as const)),
-    )("at level %i, %s rejects only a row that it would read as 'now'", async (level, sql) => {
-      const visits = `CREATE TABLE visits (day DEFAULT (date('now'))); INSERT INTO visits DEFAULT VALUES;
+  test("a rebuild that loses a parent fails, and changes nothing", async () => {
+    const lossy = `PRAGMA foreign_keys=OFF; ${REBUILD.replace("FROM customers", "FROM customers WHERE id > 1")}`;
+    const { upgraded, write, read } = await migrate(format, lossy);
+    expect(upgraded).toContain("a row of invoices has no parent in customers");
+    write((db) => db.run`DELETE FROM customers`);
+    expect(read(invoices)).toBe(0);
+  });
+
+  test("no input can store the current time in an index", async () => {
+    const { write, errors } = await migrate(
+      format,
+      "CREATE INDEX days ON customers (date(joined))",
+    );
+    const join = (time: string) =>
+      write((db) => db.run`INSERT INTO customers (joined) VALUES (${time})`.changes);
+    expect(join("2021-01-01")).toBe(1);
+    expect(join("NOW")).toContain("DT_SERVICE_FAILED");
+    expect(String(errors[0]?.["err"])).toContain("pass CURRENT_TIMESTAMP");
+    expect(
+      write((db) => db.get`SELECT date(CURRENT_TIMESTAMP) AS day, time('now') AS time`),
+    ).toEqual({ day: "2030-01-02", time: "03:04:05" });
+  });
+
+  test.each(
+    [
+      "CREATE INDEX days ON customers (date(joined))",
+      "CREATE INDEX days ON customers (id) WHERE date(joined) > '2000'",
+      "ALTER TABLE customers ADD day TEXT AS (date(joined))",
+    ].flatMap((sql) => [5, 6].map((level) => [level, sql] as const)),
+  )("at level %i, %s rejects only a row that it would read as 'now'", async (level, sql) => {
+    const visits = `CREATE TABLE visits (day DEFAULT (date('now'))); INSERT INTO visits DEFAULT VALUES;
         CREATE TABLE unused (day); CREATE INDEX recent ON unused (day) WHERE day > date('now');
         CREATE TRIGGER visited AFTER INSERT ON customers BEGIN INSERT INTO visits VALUES (date()); END`;
-      const { write, errors } = await openSqlite(format, [SHOP, sql, visits], undefined, level);
-      const run = (text: string) => write((db) => db.run(text).changes);
-      expect(run("INSERT INTO visits DEFAULT VALUES")).toBe(1);
-      expect(run("INSERT INTO customers (email, joined) VALUES ('now', date('now'))")).toBe(1);
-      expect(run("INSERT OR IGNORE INTO customers (joined) VALUES ('NOW')")).toContain("FAILED");
-      expect(String(errors[0]?.["err"])).toContain("pass CURRENT_TIMESTAMP");
-      const caught = write((db) => {
-        expect(() => db.run`UPDATE OR FAIL customers SET joined = 'now'`).toThrow("date()");
-      });
-      expect(caught).toBeUndefined();
-      expect(run("DELETE FROM customers WHERE joined LIKE 'now'")).toBe(0);
-      expect(run("DELETE FROM visits WHERE day = '2030-01-02'")).toBe(3);
+    const { write, errors } = await openSqlite(format, [SHOP, sql, visits], undefined, level);
+    const run = (text: string) => write((db) => db.run(text).changes);
+    expect(run("INSERT INTO visits DEFAULT VALUES")).toBe(1);
+    expect(run("INSERT INTO customers (email, joined) VALUES ('now', date('now'))")).toBe(1);
+    expect(run("INSERT OR IGNORE INTO customers (joined) VALUES ('NOW')")).toContain("FAILED");
+    expect(String(errors[0]?.["err"])).toContain("pass CURRENT_TIMESTAMP");
+    const caught = write((db) => {
+      expect(() => db.run`UPDATE OR FAIL customers SET joined = 'now'`).toThrow("date()");
     });
+    expect(caught).toBeUndefined();
+    expect(run("DELETE FROM customers WHERE joined LIKE 'now'")).toBe(0);
+    expect(run("DELETE FROM visits WHERE day = '2030-01-02'")).toBe(3);
+  });
 
-    test.each([
-      "UPDATE customers SET email = '' WHERE joined < date('now')",
-      "INSERT INTO customers (joined) VALUES (datetime('now'))",
-    ])("%s copies no row to check a date index", async (sql) => {
-      const { write } = await openSqlite(
-        format,
-        [SHOP, "CREATE INDEX days ON customers (date(joined))"],
-        undefined,
-        6,
-      );
-      const run = vi.spyOn(loadSqlite().StatementSync.prototype, "run");
-      onTestFinished(() => run.mockRestore());
-      expect(write((db) => db.run(sql).changes)).toBe(1);
-      expect(run.mock.calls.filter((values) => values.length === 3)).toEqual([]);
-    });
+  test.each([
+    "UPDATE customers SET email = '' WHERE joined < date('now')",
+    "INSERT INTO customers (joined) VALUES (datetime('now'))",
+  ])("%s copies no row to check a date index", async (sql) => {
+    const { write } = await openSqlite(
+      format,
+      [SHOP, "CREATE INDEX days ON customers (date(joined))"],
+      undefined,
+      6,
+    );
+    const run = vi.spyOn(loadSqlite().StatementSync.prototype, "run");
+    onTestFinished(() => run.mockRestore());
+    expect(write((db) => db.run(sql).changes)).toBe(1);
+    expect(run.mock.calls.filter((values) => values.length === 3)).toEqual([]);
+  });
 
-    test("a write cannot run ANALYZE", async () => {
-      const { write, errors } = await openSqlite(format, [SHOP]);
-      write((db) => db.run("ANALYZE"));
-      expect(String(errors[0]?.["err"])).toContain("or run ANALYZE");
-    });
+  test("a write cannot run ANALYZE", async () => {
+    const { write, errors } = await openSqlite(format, [SHOP]);
+    write((db) => db.run("ANALYZE"));
+    expect(String(errors[0]?.["err"])).toContain("or run ANALYZE");
+  });
 
-    test("a row can have a 64-bit key", async () => {
-      const { write, read } = await openSqlite(format, [SHOP]);
-      const rowid = write(
-        (db) => db.run`INSERT INTO customers (id) VALUES (${2n ** 60n})`.lastInsertRowid,
-      );
-      expect(rowid).toContain("DT_SERVICE_FAILED");
-      expect(
-        write((db) => db.run`INSERT INTO customers (id) VALUES (${1234567890123456789n})`.changes),
-      ).toBe(1);
-      expect(read((db) => db.get`SELECT CAST(max(id) AS TEXT) AS id FROM customers`)).toEqual({
-        id: "1234567890123456789",
-      });
+  test("a row can have a 64-bit key", async () => {
+    const { write, read } = await openSqlite(format, [SHOP]);
+    const rowid = write(
+      (db) => db.run`INSERT INTO customers (id) VALUES (${2n ** 60n})`.lastInsertRowid,
+    );
+    expect(rowid).toContain("DT_SERVICE_FAILED");
+    expect(
+      write((db) => db.run`INSERT INTO customers (id) VALUES (${1234567890123456789n})`.changes),
+    ).toBe(1);
+    expect(read((db) => db.get`SELECT CAST(max(id) AS TEXT) AS id FROM customers`)).toEqual({
+      id: "1234567890123456789",
     });
-  },
-);
+  });
+});
 
 test.each([...USUAL.map(([sql]) => sql), `PRAGMA foreign_keys=OFF; ${REBUILD}`])(
   "%s still fails in an entry that 0.3.0 has logged",
-  NEEDS_SQLITE,
   async (migration) => {
     expect((await migrate("inputs of 0.3.0", migration)).upgraded).toContain("DT_SERVICE_FAILED");
   },
 );
 
-test(
-  "several statements with a trigger in one call succeed or fail together",
-  NEEDS_SQLITE,
-  async () => {
-    const trigger = "CREATE TRIGGER t AFTER UPDATE ON invoices BEGIN SELECT 1; END";
-    const whole = await migrate("effects", (db) => {
-      db.run(`${trigger}; DELETE FROM invoices WHERE id = 1`);
-      expect(invoices(db)).toBe(2);
-    });
-    expect(whole.read(invoices)).toBe(2);
-    const failing = `${trigger}; CREATE UNIQUE INDEX one ON invoices (customer)`;
-    const { upgraded } = await migrate("effects", (db) =>
-      expect(() => db.run(failing)).toThrow("UNIQUE"),
-    );
-    expect(upgraded).toContain("DT_SERVICE_CONSTRAINT: UNIQUE");
-  },
-);
+test("several statements with a trigger in one call succeed or fail together", async () => {
+  const trigger = "CREATE TRIGGER t AFTER UPDATE ON invoices BEGIN SELECT 1; END";
+  const whole = await migrate("effects", (db) => {
+    db.run(`${trigger}; DELETE FROM invoices WHERE id = 1`);
+    expect(invoices(db)).toBe(2);
+  });
+  expect(whole.read(invoices)).toBe(2);
+  const failing = `${trigger}; CREATE UNIQUE INDEX one ON invoices (customer)`;
+  const { upgraded } = await migrate("effects", (db) =>
+    expect(() => db.run(failing)).toThrow("UNIQUE"),
+  );
+  expect(upgraded).toContain("DT_SERVICE_CONSTRAINT: UNIQUE");
+});
 
-describe("a release", NEEDS_SQLITE, () => {
+describe("a release", () => {
   const shop = (format: "database" | "state", ...later: (string | ((db: Database) => void))[]) =>
     defineService({
       name: "shop",

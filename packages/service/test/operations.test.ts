@@ -25,7 +25,7 @@ import * as z from "zod";
 import { defineService, serviceKind } from "../src/index.ts";
 import { serviceStatus } from "../src/internal.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { Cluster, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, TIMEOUT } from "./cluster.kit.ts";
 import { seatsInMemory, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
 
 const SMALL_LOG = {
@@ -34,8 +34,8 @@ const SMALL_LOG = {
 };
 const DIFFERS = "replica differs from the majority";
 
-for (const { state, seats, requirement } of VARIANTS) {
-  describe(`state in ${state}`, requirement, () => {
+for (const { state, seats } of VARIANTS) {
+  describe(`state in ${state}`, () => {
     const Seats = seats();
 
     test("a new node replaces a lost one, and receives the state as a snapshot", async () => {
@@ -115,7 +115,7 @@ test("with logins, a method sees its caller, and only administrators change the 
   await expect(new GroupAdmin(raft).remove(2)).rejects.toThrow("DT_RPC_DENIED");
 });
 
-test("the database is deleted with its group", NEEDS_SQLITE, async () => {
+test("the database is deleted with its group", async () => {
   const Seats = seatsInSqlite();
   const cluster = await Cluster.start(Seats, 1);
   await (await cluster.connect(Seats)).book({ seat: 1, user: "ann" });
@@ -126,7 +126,7 @@ test("the database is deleted with its group", NEEDS_SQLITE, async () => {
   await expect.poll(files).toEqual([]);
 });
 
-test("a replica whose database was edited reports it once", NEEDS_SQLITE, async () => {
+test("a replica whose database was edited reports it once", async () => {
   const Seats = seatsInSqlite();
   const cluster = await Cluster.start(Seats, 3);
   const client = await cluster.connect(Seats);

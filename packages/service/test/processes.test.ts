@@ -8,11 +8,11 @@ import { needsPrograms, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, type Method, type Service } from "../src/index.ts";
-import { NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { TIMEOUT } from "./cluster.kit.ts";
 
 const PROGRAM = fileURLToPath(new URL("node-process.kit.js", import.meta.url));
 
-describe("a database", NEEDS_SQLITE, () => {
+describe("a database", () => {
   test("completes a migration and a write that outlast the election timeout, and warns of another SQLite", async () => {
     const directory = scratchDirectory();
     const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();

@@ -11,7 +11,7 @@ import { type Database, defineService, serviceKind } from "../src/index.ts";
 import { encodeJson, EntryKind, failureOf } from "../src/replica/entries.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
 import { addRowidGuards } from "../src/sqlite/tables.ts";
-import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { Cluster } from "./cluster.kit.ts";
 import { NOW, openReplica, openSqlite } from "./replica.kit.ts";
 
 type Value = string | number | bigint | Uint8Array | null;
@@ -146,7 +146,7 @@ const LEVEL_4 = JSON.parse(
   ),
 ) as { schema: string; opening: [number, string][]; log: string[]; rows: unknown }[];
 
-test.each(LEVEL_4)("log %# of level 4 replays as it ran", NEEDS_SQLITE, async (golden) => {
+test.each(LEVEL_4)("log %# of level 4 replays as it ran", async (golden) => {
   const service = defineService({
     name: "test",
     database: "sqlite",
@@ -163,7 +163,7 @@ test.each(LEVEL_4)("log %# of level 4 replays as it ran", NEEDS_SQLITE, async (g
   expect(rows).toEqual(golden.rows);
 });
 
-describe("a replay", NEEDS_SQLITE, () => {
+describe("a replay", () => {
   const open = (schema: string) => openSqlite("effects", [schema]);
 
   test.each(Array.from({ length: RUNS }, (_, at) => FIRST_SEED + at))(
@@ -237,55 +237,49 @@ describe("a replay", NEEDS_SQLITE, () => {
   });
 });
 
-test(
-  "after an entry has stopped every replica, a backup and the named remedy keep all writes",
-  NEEDS_SQLITE,
-  async () => {
-    const counter = (ignoreDivergence: boolean) =>
-      defineService({
-        name: "counter",
-        database: "sqlite",
-        ignoreDivergence,
-        migrations: ["CREATE TABLE t (a)"],
-        methods: ({ write }) => ({
-          add: write((db) => db.run`INSERT INTO t VALUES (1)`.lastInsertRowid),
-        }),
-      });
-    const cluster = await Cluster.start(counter(false), 1);
-    await (await cluster.connect(counter(false))).add();
-    const file = new (loadSqlite().DatabaseSync)(
-      globSync(join(cluster.dataDir(1), "**/state.db"))[0]!,
-      { readOnly: true },
-    );
-    const { head } = file
-      .prepare("SELECT value ->> '$[4].head' AS head FROM _dt_service WHERE key = 'progress'")
-      .get()!;
-    file.close();
-    const entry = encodeJson([head, "a", NOW, "", ["DELETE FROM t WHERE 0"], [[0, 0, 1]]]);
-    cluster
-      .group(1)!
-      .propose(EntryKind.effects, entry, 0, entry.length, { succeed() {}, fail() {} });
-    await expect.poll(() => cluster.logOf(1)).toContain("If all have stopped");
-    await cluster.stopAll();
+test("after an entry has stopped every replica, a backup and the named remedy keep all writes", async () => {
+  const counter = (ignoreDivergence: boolean) =>
+    defineService({
+      name: "counter",
+      database: "sqlite",
+      ignoreDivergence,
+      migrations: ["CREATE TABLE t (a)"],
+      methods: ({ write }) => ({
+        add: write((db) => db.run`INSERT INTO t VALUES (1)`.lastInsertRowid),
+      }),
+    });
+  const cluster = await Cluster.start(counter(false), 1);
+  await (await cluster.connect(counter(false))).add();
+  const file = new (loadSqlite().DatabaseSync)(
+    globSync(join(cluster.dataDir(1), "**/state.db"))[0]!,
+    { readOnly: true },
+  );
+  const { head } = file
+    .prepare("SELECT value ->> '$[4].head' AS head FROM _dt_service WHERE key = 'progress'")
+    .get()!;
+  file.close();
+  const entry = encodeJson([head, "a", NOW, "", ["DELETE FROM t WHERE 0"], [[0, 0, 1]]]);
+  cluster.group(1)!.propose(EntryKind.effects, entry, 0, entry.length, { succeed() {}, fail() {} });
+  await expect.poll(() => cluster.logOf(1)).toContain("If all have stopped");
+  await cluster.stopAll();
 
-    const backup = join(scratchDirectory(), "backup");
-    await saveBackup(backup, {
-      dataDirs: [cluster.dataDir(1)],
-      kinds: { counter: serviceKind(counter(false)) },
-    });
-    const [port = 0] = await freePorts(1);
-    const restored = new Cluster([port], {});
-    const members = [{ nodeId: 1, host: "127.0.0.1", port }];
-    await restoreBackup(backup, {
-      clusterId: "counter",
-      nodeId: 1,
-      members,
-      dataDir: restored.dataDir(1),
-    });
-    for (const each of [cluster, restored]) {
-      await each.deploy(counter(true), [1]);
-      await each.deploy(counter(false), [1]);
-      expect(await (await each.connect(counter(false))).add()).toBe(2);
-    }
-  },
-);
+  const backup = join(scratchDirectory(), "backup");
+  await saveBackup(backup, {
+    dataDirs: [cluster.dataDir(1)],
+    kinds: { counter: serviceKind(counter(false)) },
+  });
+  const [port = 0] = await freePorts(1);
+  const restored = new Cluster([port], {});
+  const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+  await restoreBackup(backup, {
+    clusterId: "counter",
+    nodeId: 1,
+    members,
+    dataDir: restored.dataDir(1),
+  });
+  for (const each of [cluster, restored]) {
+    await each.deploy(counter(true), [1]);
+    await each.deploy(counter(false), [1]);
+    expect(await (await each.connect(counter(false))).add()).toBe(2);
+  }
+});

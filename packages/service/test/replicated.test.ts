@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import { Cluster } from "./cluster.kit.ts";
 import { VARIANTS } from "./seats.kit.ts";
 
-for (const { state, seats, requirement } of VARIANTS) {
-  describe(`state in ${state}`, requirement, () => {
+for (const { state, seats } of VARIANTS) {
+  describe(`state in ${state}`, () => {
     test("writes are applied once through leader changes, and survive a restart of all nodes", async () => {
       const Seats = seats();
       const cluster = await Cluster.start(Seats, 3);

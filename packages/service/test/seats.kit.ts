@@ -1,6 +1,5 @@
 import * as z from "zod";
 import { type Database, defineService, reject, type StateBuilders } from "../src/index.ts";
-import { NEEDS_SQLITE } from "./cluster.kit.ts";
 
 const BOOKING = z.object({ seat: z.int(), user: z.string() });
 type Options = { readonly shards?: number; readonly shardBy?: string };
@@ -56,7 +55,7 @@ export function seatsInDatabase(options: Options = {}): ReturnType<typeof seatsI
 }
 
 export const VARIANTS = [
-  { state: "memory", seats: seatsInMemory, requirement: {} },
-  { state: "SQLite", seats: seatsInSqlite, requirement: NEEDS_SQLITE },
-  { state: "a database", seats: seatsInDatabase, requirement: NEEDS_SQLITE },
+  { state: "memory", seats: seatsInMemory },
+  { state: "SQLite", seats: seatsInSqlite },
+  { state: "a database", seats: seatsInDatabase },
 ];

@@ -3,7 +3,6 @@ import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, type Method, type StateBuilders } from "../src/index.ts";
 import { simulateService } from "../src/testing/index.ts";
-import { NEEDS_SQLITE } from "./cluster.kit.ts";
 import { holdsInDatabase, holdsInMemory } from "./holds.kit.ts";
 import {
   addSame,
@@ -25,40 +24,36 @@ describe.each(SEEDS)("with seed %i, the simulation", (seed) => {
     read: () => ["tokens", undefined] as const,
   };
 
-  test(
-    "switches to a database, and deploys changed writes, a rollback, and a failing and a corrected migration",
-    NEEDS_SQLITE,
-    async () => {
-      const first = notes("effects", [TABLE], addSame);
-      const report = await simulateService(notes("inputs", [TABLE], addSame), {
-        ...load,
-        deploys: [
-          first,
-          notes("effects", [TABLE, COLUMN], addWithToken),
-          first,
-          notes("effects", [TABLE, COLUMN, FAILING], addWithToken),
-          notes(
-            "effects",
-            [TABLE, COLUMN, `${CORRECTED}; ALTER TABLE notes ADD size INTEGER`],
-            (db, id) => {
-              addWithToken(db, id);
-              return db.run`UPDATE notes SET size = length(text) WHERE id = ${id}`.changes;
-            },
-          ),
-        ],
-      });
-      expect(report.writes).toBeGreaterThan(200);
-    },
-  );
+  test("switches to a database, and deploys changed writes, a rollback, and a failing and a corrected migration", async () => {
+    const first = notes("effects", [TABLE], addSame);
+    const report = await simulateService(notes("inputs", [TABLE], addSame), {
+      ...load,
+      deploys: [
+        first,
+        notes("effects", [TABLE, COLUMN], addWithToken),
+        first,
+        notes("effects", [TABLE, COLUMN, FAILING], addWithToken),
+        notes(
+          "effects",
+          [TABLE, COLUMN, `${CORRECTED}; ALTER TABLE notes ADD size INTEGER`],
+          (db, id) => {
+            addWithToken(db, id);
+            return db.run`UPDATE notes SET size = length(text) WHERE id = ${id}`.changes;
+          },
+        ),
+      ],
+    });
+    expect(report.writes).toBeGreaterThan(200);
+  });
 
-  test("rejects a changed write whose input is logged", NEEDS_SQLITE, async () => {
+  test("rejects a changed write whose input is logged", async () => {
     const deploys = [notes("inputs", [TABLE], addUnique)];
     await expect(
       simulateService(notes("inputs", [TABLE], addSame), { ...load, deploys }),
     ).rejects.toThrow("a write has changed");
   });
 
-  test("rejects a last version whose migration fails", NEEDS_SQLITE, async () => {
+  test("rejects a last version whose migration fails", async () => {
     const deploys = [notes("effects", [TABLE, FAILING], addSame)];
     await expect(
       simulateService(notes("effects", [TABLE], addSame), { ...load, deploys }),
@@ -113,7 +108,7 @@ describe.each(SEEDS)("with seed %i, the simulation", (seed) => {
 test.each([
   ["in memory, after a deploy that adds them", holdsInMemory(false), [holdsInMemory()]],
   ["in a database", holdsInDatabase(), []],
-] as const)("timers run %s", NEEDS_SQLITE, async (_, service, deploys) => {
+] as const)("timers run %s", async (_, service, deploys) => {
   const report = await simulateService(service as ReturnType<typeof holdsInMemory>, {
     seed: 2,
     deploys,

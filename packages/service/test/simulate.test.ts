@@ -4,8 +4,8 @@ import { defineService, reject } from "../src/index.ts";
 import { simulateService } from "../src/testing/index.ts";
 import { VARIANTS } from "./seats.kit.ts";
 
-for (const { state, seats, requirement } of VARIANTS) {
-  test(`a correct service with state in ${state} passes`, requirement, async () => {
+for (const { state, seats } of VARIANTS) {
+  test(`a correct service with state in ${state} passes`, async () => {
     const report = await simulateService(seats(), {
       seed: 1,
       write: (random) => ["book", { seat: random.int(0, 300), user: random.pick(["ann", ""]) }],

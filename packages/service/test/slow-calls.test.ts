@@ -15,7 +15,7 @@ import { InspectCommand } from "../src/inspection/protocol.ts";
 import { SlowCalls } from "../src/shard/slow-calls.ts";
 import { PeerReports } from "../src/watchdog/peer-reports.ts";
 import { Watchdog } from "../src/watchdog/watchdog.ts";
-import { Cluster, errorLog, NEEDS_SQLITE, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, errorLog, TIMEOUT } from "./cluster.kit.ts";
 
 const PROGRAM = new URL("blocking-process.kit.js", import.meta.url);
 type Blocking = Service<{ add: Method<boolean, number>; count: Method<boolean, number, "read"> }>;
@@ -61,7 +61,7 @@ function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-describe("on three processes", NEEDS_SQLITE, () => {
+describe("on three processes", () => {
   test("an endless read blocks only one node, which names it", async () => {
     const { client, log, endlessRuns } = await startProcesses();
     expect(await client.add(false)).toBe(1);

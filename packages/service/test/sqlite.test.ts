@@ -2,7 +2,6 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Database, ReplicatedService } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { NEEDS_SQLITE } from "./cluster.kit.ts";
 import { FORMATS, NOW, openSqlite } from "./replica.kit.ts";
 
 const SCHEMA = `
@@ -19,7 +18,7 @@ const names = (db: Database) =>
 
 const VARIANTS = [...FORMATS.map((format) => [format, 4] as const), ["effects", 5] as const];
 
-describe.each(VARIANTS)("SQLite with %s in the log at level %i", NEEDS_SQLITE, (format, level) => {
+describe.each(VARIANTS)("SQLite with %s in the log at level %i", (format, level) => {
   const open = (migrations: ReplicatedService["migrations"] = [SCHEMA], directory?: string) =>
     openSqlite(format, migrations, directory, level);
 

@@ -3,7 +3,7 @@ import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, type StateBuilders, type Database } from "../src/index.ts";
-import { Cluster, NEEDS_SQLITE } from "./cluster.kit.ts";
+import { Cluster } from "./cluster.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 
 const FIRST = "CREATE TABLE items (name TEXT)";
@@ -35,7 +35,7 @@ const unsupported = (text: string) => ({
   message: expect.stringContaining(text) as unknown,
 });
 
-describe("an upgrade", NEEDS_SQLITE, () => {
+describe("an upgrade", () => {
   test("enables new methods and migrations when the last member has them", async () => {
     const cluster = await Cluster.start(V1, 3);
     const client = await cluster.connect(V2);

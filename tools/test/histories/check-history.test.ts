@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { SimGroups } from "@dt/raft/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, test } from "vitest";
 import { checkHistory } from "../../src/histories/check-history.ts";
@@ -135,8 +135,8 @@ function generated(seed: readonly number[], unknownEvery: number): Operation[] {
 
 const draws = fc.array(fc.nat(1_000_000), { minLength: 1, maxLength: 300 });
 
-test("accepts generated histories, even with many unknown outcomes", () => {
-  fc.assert(
+test("accepts generated histories, even with many unknown outcomes", async () => {
+  await fc.assert(
     fc.property(draws, fc.integer({ min: 2, max: 20 }), (seed, unknownEvery) => {
       expect(checkHistory(generated(seed, unknownEvery))).toBeNull();
     }),
@@ -144,9 +144,9 @@ test("accepts generated histories, even with many unknown outcomes", () => {
   );
 });
 
-test("detects an altered read result", () => {
+test("detects an altered read result", async () => {
   let changed = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(draws, fc.nat(), (seed, pick) => {
       const history = generated(seed, 1000);
       const gets = history.filter(({ op }) => op === "get");
@@ -166,7 +166,7 @@ test("detects an altered read result", () => {
   expect(changed).toBeGreaterThan(40);
 });
 
-test("agrees with a brute-force search", () => {
+test("agrees with a brute-force search", async () => {
   let bad = 0;
   const operation = fc.record({
     kind: fc.constantFrom("get", "put", "delete", "cas"),
@@ -177,7 +177,7 @@ test("agrees with a brute-force search", () => {
     span: fc.nat(8),
     outcome: fc.constantFrom("ok", "ok", "ok", "unknown", "failed"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 6 }), (drafts) => {
       const history = drafts.map(({ kind, a, b, flag, start, span, outcome }): Operation => {
         const head = { client: 1, key: "k", start, end: start + span, outcome } as const;

@@ -148,19 +148,19 @@ describe("the prebuilt package", () => {
 
   beforeAll(() => {
     project = emptyDirectory();
-    sh(project, `npm init -y; ${onNode("22.12.0", install)}`);
+    sh(project, `npm init -y; ${onNode("26.0.0", install)}`);
   }, 5 * TIMEOUT_MS);
 
-  test("has libraries that load on Node 22.12, where the command names the version that it needs", () => {
+  test("has libraries that load on Node 26.0, and a command that names the version that it needs", () => {
     const libraries = Object.keys(exports).filter((entry) => entry !== "./server");
     const imports = libraries.map((entry) => `import "${join("dt", entry)}";`);
     fs.writeFileSync(
       join(project, "all.mjs"),
       `${imports.join("\n")} console.log(process.version);`,
     );
-    expect(sh(project, onNode("22.12.0", "node all.mjs"))).toBe("v22.12.0\n");
+    expect(sh(project, onNode("26.0.0", "node all.mjs"))).toBe("v26.0.0\n");
     expect(() => sh(project, onNode("22.12.0", "node_modules/.bin/dt --version"))).toThrow(
-      "dt needs Node 24.11 or later, but this is Node 22.12.0",
+      "dt needs Node 26 or later, but this is Node 22.12.0",
     );
   });
 

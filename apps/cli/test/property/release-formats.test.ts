@@ -8,7 +8,7 @@ import {
   startReading,
 } from "@dt/server/internal";
 import { parse as parseProperties } from "dot-properties";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse as parseToml } from "smol-toml";
 import { expect, it } from "vitest";
 import { parse as parseYaml } from "yaml";
@@ -75,14 +75,14 @@ it.each<[ReleaseFormat, (text: string) => unknown]>([
     ),
     map: fc.dictionary(texts, tie("value"), { maxKeys: 3 }),
   }));
-  const property = fc.asyncProperty(map, async (document) => {
+  const property = fc.property(map, async (document) => {
     expect(parse(await convert(JSON.stringify(document), "json", format))).toEqual(document);
   });
   await fc.assert(property, SEEDED);
 });
 
 it("escapes the names and values of properties", async () => {
-  const property = fc.asyncProperty(fc.dictionary(texts, texts), async (document) => {
+  const property = fc.property(fc.dictionary(texts, texts), async (document) => {
     const text = await convert(JSON.stringify(document), "json", "properties");
     expect(text).toMatch(/^[\n -~]*$/u);
     expect(parseProperties(text)).toEqual(document);
@@ -91,7 +91,7 @@ it("escapes the names and values of properties", async () => {
 });
 
 it.each(["sh", "bash"])("writes env files in which %s expands nothing", async (shell) => {
-  const values = fc.sample(texts, SEEDED);
+  const values = await fc.sample(texts, SEEDED);
   const file = await convert(JSON.stringify({ v: values }), "json", "env");
   const input = `${file}printf '%s\\0' ${values.map((_, i) => `"$V_${i}"`).join(" ")}`;
   expect(execFileSync(shell, { input, encoding: "utf8" }).split("\0")).toEqual([...values, ""]);

@@ -17,7 +17,7 @@ import {
   writeTree,
   type TreeFormat,
 } from "@dt/server/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parse, stringify as toYaml } from "yaml";
 
@@ -91,8 +91,8 @@ function roundTrip(input: string, format: TreeFormat): string {
 }
 
 describe("an imported and exported document", () => {
-  it("is unchanged as JSON", () => {
-    fc.assert(
+  it("is unchanged as JSON", async () => {
+    await fc.assert(
       fc.property(document, (value) => {
         // Compare with the parsed text, because JSON itself turns -0 into 0.
         const input = JSON.stringify(value);
@@ -102,8 +102,8 @@ describe("an imported and exported document", () => {
     );
   });
 
-  it("is unchanged as YAML, including its keys", () => {
-    fc.assert(
+  it("is unchanged as YAML, including its keys", async () => {
+    await fc.assert(
       fc.property(document, (value) => {
         // Quote a top-level string, because the library writes some of them as blocks that it cannot parse.
         const input = typeof value === "string" ? JSON.stringify(value) : stringify(value);
@@ -114,10 +114,10 @@ describe("an imported and exported document", () => {
     );
   });
 
-  it("is unchanged as YAML with non-string keys", () => {
+  it("is unchanged as YAML with non-string keys", async () => {
     const key = fc.oneof(text, fc.integer(), fc.boolean(), fc.constant(null), fc.constant(1.5));
     const entries = fc.array(fc.tuple(key, scalar), { minLength: 1, maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (pairs) => {
         const input = stringify(new Map(pairs));
         const output = roundTrip(input, "yaml");
@@ -179,9 +179,9 @@ describe("any stored content", () => {
     );
   }
 
-  it.each(["yaml", "json"] as const)("round-trips byte for byte through %s", (format) => {
+  it.each(["yaml", "json"] as const)("round-trips byte for byte through %s", async (format) => {
     const entries = fc.dictionary(name, value, { minKeys: 1, maxKeys: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (stored) => {
         const nodes = Object.entries(stored).map(([key, each]) => ({ key, value: each }));
         const names = new Set(nodes.map(({ key }) => nameOf(key)));
@@ -199,8 +199,8 @@ describe("any stored content", () => {
     );
   });
 
-  it("is exported as printable text that YAML 1.1 and 1.2 parse identically", () => {
-    fc.assert(
+  it("is exported as printable text that YAML 1.1 and 1.2 parse identically", async () => {
+    await fc.assert(
       fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), (texts) => {
         const written = writeTree(texts, "yaml", []);
         expect(parse(written, { version: "1.1" })).toEqual(texts);
@@ -215,8 +215,8 @@ describe("any stored content", () => {
 });
 
 describe("a leaf", () => {
-  it("decodes to its original value", () => {
-    fc.assert(
+  it("decodes to its original value", async () => {
+    await fc.assert(
       fc.property(scalar, (leaf) => {
         const decoded = decodeLeaf(encodeLeaf(leaf));
         // A large number is written as an integer, so it decodes as a bigint.
@@ -249,8 +249,8 @@ describe("a leaf", () => {
 });
 
 describe("a map key", () => {
-  it("round-trips through a non-empty segment without slashes", () => {
-    fc.assert(
+  it("round-trips through a non-empty segment without slashes", async () => {
+    await fc.assert(
       fc.property(fc.oneof(text, fc.integer(), fc.boolean(), fc.constant(null)), (key) => {
         const segment = keySegment(key);
         expect(segment).not.toBe("");

@@ -49,12 +49,10 @@ export function preferLocalReplica(client: RaftClient, server: RaftServer): KvCh
       return client
         .call(command, groupId, encode, argument, decode, atLeader)
         .catch((error: unknown) => {
-          if (
-            !(
-              error instanceof RaftError ||
-              (error instanceof RpcError && error.code === "DT_RPC_TIMEOUT")
-            )
-          ) {
+          if (!(
+            error instanceof RaftError ||
+            (error instanceof RpcError && error.code === "DT_RPC_TIMEOUT")
+          )) {
             throw error;
           }
           foundNoLeader = true;

@@ -1,5 +1,5 @@
 import { RUN_FACTOR } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { CONFIG_ACTION } from "../../src/http/console/config/config-action.ts";
 import { parseBody } from "../../src/http/console/parse-body.ts";
@@ -43,8 +43,8 @@ function bodies(valid: string): fc.Arbitrary<Buffer> {
 
 it(
   "any transaction body gives a transaction or a short description",
-  () => {
-    fc.assert(
+  async () => {
+    await fc.assert(
       fc.property(bodies(TXN), (body) => {
         const txn = parseTxn(body);
         if (typeof txn === "string") {
@@ -61,8 +61,8 @@ it(
 
 it(
   "any console body gives an action or a short coded error",
-  () => {
-    fc.assert(
+  async () => {
+    await fc.assert(
       fc.property(bodies(ACTION), (body) => {
         try {
           expect(parseBody(CONFIG_ACTION, body)).toHaveProperty("action");
@@ -79,8 +79,8 @@ it(
 
 it(
   "the contents of strings neither count as structure nor hide it",
-  () => {
-    fc.assert(
+  async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom("[", "]", "{", "}", ",", '"', "\\", "ü") }),
         (text) => {

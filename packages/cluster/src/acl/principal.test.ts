@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { PERMISSIONS, TOPIC_SPACE, type Permission } from "./acl-entry.ts";
 import { Principal, type RoleGrant } from "./principal.ts";
@@ -48,13 +48,13 @@ it.each([
   expect([holds("create", "admin"), holds("admin", "create")]).toEqual([false, false]);
 });
 
-it("allows exactly what at least one grant allows", () => {
+it("allows exactly what at least one grant allows", async () => {
   const path = fc
     .array(fc.constantFrom("a", "b", "ab"), { maxLength: 3 })
     .map((all) => all.join("/"));
   const right = fc.constantFrom(...PERMISSIONS.filter((name) => name !== "create"));
   const grants = fc.array(fc.tuple(path, right).map(([prefix, name]) => grant(prefix, name)));
-  fc.assert(
+  await fc.assert(
     fc.property(grants, path, right, (held, key, wanted) => {
       const isAllowed = held.some(
         ({ prefix, right: name }) =>

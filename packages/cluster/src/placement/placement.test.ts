@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { LabelsByNode } from "../zones/labels.ts";
 import { placeEvenly, placeTogether, type PlacedGroup } from "./placement.ts";
@@ -47,8 +47,8 @@ it("places a new group on the least loaded nodes, and picks a leader among them"
   expect(placeEvenly([empty(2)], [], NO_LOADS)).toBeNull();
 });
 
-it("spreads members and leaders evenly, one move at a time, and terminates", () => {
-  fc.assert(
+it("spreads members and leaders evenly, one move at a time, and terminates", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 3, max: 9 }),
       fc.integer({ min: 1, max: 30 }),
@@ -102,12 +102,12 @@ it("spreads the partitions of a topic, even if one node is empty", () => {
   expect(placeTogether(2, 1, [2], there, [1, 2, 3])).toEqual([[3], [2]]);
 });
 
-it("spreads new and existing groups over zones and machines, and leads them from the leader zone", () => {
+it("spreads new and existing groups over zones and machines, and leads them from the leader zone", async () => {
   const label = fc.record({
     zone: fc.constantFrom("a", "b", "c", "d"),
     machine: fc.constantFrom("x", "y"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(label, { minLength: 3, maxLength: 9 }),
       fc.constantFrom(2, 3),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ByteReader, ByteWriter } from "@dt/codec";
 import { readUint64, utf8Length, varintLength, writeUint64 } from "@dt/codec/internal";
@@ -103,8 +103,8 @@ const fields = fc.array(
 );
 
 describe("any sequence of fields", () => {
-  it("round-trips through a writer of any initial size", () => {
-    fc.assert(
+  it("round-trips through a writer of any initial size", async () => {
+    await fc.assert(
       fc.property(fields, fc.nat({ max: 600 }), (sequence, size) => {
         const writer = new ByteWriter(size);
         for (const each of sequence) {
@@ -122,8 +122,8 @@ describe("any sequence of fields", () => {
 });
 
 describe("numbers", () => {
-  it("are big-endian as Node writes them", () => {
-    fc.assert(
+  it("are big-endian as Node writes them", async () => {
+    await fc.assert(
       fc.property(unsigned, (value) => {
         const buf = Buffer.alloc(8);
         writeUint64(buf, 0, value);
@@ -138,8 +138,8 @@ describe("numbers", () => {
     );
   });
 
-  it("take varintLength bytes as varints", () => {
-    fc.assert(
+  it("take varintLength bytes as varints", async () => {
+    await fc.assert(
       fc.property(unsigned, (value) => {
         const writer = new ByteWriter();
         writer.varint(value);

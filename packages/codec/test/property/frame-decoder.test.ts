@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { FrameDecoder } from "@dt/codec";
 
@@ -41,8 +41,8 @@ const large = fc
   .map((sizes) => sizes.map(([size, seed]) => Buffer.alloc(size, `payload ${seed} `)));
 
 describe("frames round-trip", () => {
-  it("when a short stream is split at any two positions", () => {
-    fc.assert(
+  it("when a short stream is split at any two positions", async () => {
+    await fc.assert(
       fc.property(small, (payloads) => {
         const bytes = stream(payloads);
         for (let first = 0; first <= bytes.length; first++) {
@@ -55,8 +55,8 @@ describe("frames round-trip", () => {
     );
   });
 
-  it("byte by byte", () => {
-    fc.assert(
+  it("byte by byte", async () => {
+    await fc.assert(
       fc.property(small, (payloads) => {
         const bytes = stream(payloads);
         expect(decode(bytes, [...bytes.keys()])).toEqual(payloads);
@@ -64,8 +64,8 @@ describe("frames round-trip", () => {
     );
   });
 
-  it("when they span many chunks", () => {
-    fc.assert(
+  it("when they span many chunks", async () => {
+    await fc.assert(
       fc.property(large, fc.array(fc.nat(), { maxLength: 12 }), (payloads, positions) => {
         const bytes = stream(payloads);
         const cuts = positions

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   ByteReader,
@@ -49,8 +49,8 @@ function allocatedBy(action: () => void): number {
 const noise = fc.uint8Array({ maxLength: 100 }).map((array) => Buffer.from(array));
 
 describe("garbage", () => {
-  it("is decoded as a message or rejected with DT_CODEC_MESSAGE", () => {
-    fc.assert(
+  it("is decoded as a message or rejected with DT_CODEC_MESSAGE", async () => {
+    await fc.assert(
       fc.property(noise, (buf) => {
         const code = codeOf(() => decodeMessage(Sample, buf, 0, buf.length));
         expect([null, "DT_CODEC_MESSAGE"]).toContain(code);
@@ -59,8 +59,8 @@ describe("garbage", () => {
     );
   });
 
-  it("is rejected when a valid message is truncated inside a field", () => {
-    fc.assert(
+  it("is rejected when a valid message is truncated inside a field", async () => {
+    await fc.assert(
       fc.property(sample, (message) => {
         const whole = Buffer.from(Sample.encode(message).finish());
         for (let end = 0; end < whole.length; end += 1 + (end >> 4)) {
@@ -73,8 +73,8 @@ describe("garbage", () => {
     );
   });
 
-  it("is decoded or rejected when bits of a valid message are flipped", () => {
-    fc.assert(
+  it("is decoded or rejected when bits of a valid message are flipped", async () => {
+    await fc.assert(
       fc.property(sample, fc.array(fc.nat(), { minLength: 1, maxLength: 8 }), (message, flips) => {
         const buf = Buffer.from(Sample.encode(message).finish());
         for (const flip of flips) {
@@ -91,7 +91,7 @@ describe("garbage", () => {
     );
   });
 
-  it("is read by ByteReader as fields or rejected with a code", () => {
+  it("is read by ByteReader as fields or rejected with a code", async () => {
     const reads: ((reader: ByteReader) => unknown)[] = [
       (reader) => reader.u8(),
       (reader) => reader.u16(),
@@ -104,7 +104,7 @@ describe("garbage", () => {
       (reader) => reader.skip(reader.u32()),
     ];
     const script = fc.array(fc.nat({ max: reads.length - 1 }), { maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(noise, script, (buf, steps) => {
         const reader = new ByteReader().attach(buf, 0, buf.length);
         for (const step of steps) {
@@ -116,8 +116,8 @@ describe("garbage", () => {
     );
   });
 
-  it("stops a frame decoder with a code or stays within its buffer limit", () => {
-    fc.assert(
+  it("stops a frame decoder with a code or stays within its buffer limit", async () => {
+    await fc.assert(
       fc.property(fc.array(noise), (chunks) => {
         const decoder = new FrameDecoder(
           { maxFrameBytes: 5000, minFrameBytes: 1 },

@@ -1,7 +1,7 @@
 import { create, createFileRegistry, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter as PlainWriter } from "@bufbuild/protobuf/wire";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readFileSync } from "node:fs";
 import protobuf from "protobufjs";
 import { describe, expect, it } from "vitest";
@@ -32,16 +32,16 @@ function decode(bytes: Uint8Array): Sample {
 }
 
 describe("a random message of every field kind", () => {
-  it("round-trips", () => {
-    fc.assert(
+  it("round-trips", async () => {
+    await fc.assert(
       fc.property(sample, (message) => {
         expect(decode(encode(message))).toEqual(message);
       }),
     );
   });
 
-  it("encodes to the same bytes as the generator's own runtime", () => {
-    fc.assert(
+  it("encodes to the same bytes as the generator's own runtime", async () => {
+    await fc.assert(
       fc.property(sample, (message) => {
         const expected = Sample.encode(message, new PlainWriter() as unknown as BinaryWriter);
         expect(encode(message).equals(expected.finish())).toBe(true);
@@ -49,8 +49,8 @@ describe("a random message of every field kind", () => {
     );
   });
 
-  it("interoperates with protobufjs reflection in both directions", () => {
-    fc.assert(
+  it("interoperates with protobufjs reflection in both directions", async () => {
+    await fc.assert(
       fc.property(sample, (message) => {
         const theirs = reflected.decode(encode(message));
         expect(decode(reflected.encode(theirs).finish())).toEqual(message);
@@ -58,11 +58,11 @@ describe("a random message of every field kind", () => {
     );
   });
 
-  it("interoperates with the descriptor-driven runtime in both directions", () => {
+  it("interoperates with the descriptor-driven runtime in both directions", async () => {
     if (described === undefined) {
       throw new Error("the descriptor has no Sample");
     }
-    fc.assert(
+    await fc.assert(
       fc.property(sample, (message) => {
         const theirs = fromBinary(described, encode(message));
         expect(theirs.$unknown).toBe(undefined);
@@ -72,8 +72,8 @@ describe("a random message of every field kind", () => {
     expect(toBinary(described, create(described))).toHaveLength(0);
   });
 
-  it("works with a protobufjs type as its codec", () => {
-    fc.assert(
+  it("works with a protobufjs type as its codec", async () => {
+    await fc.assert(
       fc.property(sample, (message) => {
         const writer = new ByteWriter(16);
         encodeMessage(writer, reflected, reflected.fromObject(message));
@@ -84,8 +84,8 @@ describe("a random message of every field kind", () => {
     );
   });
 
-  it("is read by a peer that knows only some of its fields", () => {
-    fc.assert(
+  it("is read by a peer that knows only some of its fields", async () => {
+    await fc.assert(
       fc.property(sample, (message) => {
         const buf = encode(message);
         expect(decodeMessage(Older, buf, 0, buf.length)).toEqual({
@@ -96,8 +96,8 @@ describe("a random message of every field kind", () => {
     );
   });
 
-  it("is appended to the existing contents of a writer of any size", () => {
-    fc.assert(
+  it("is appended to the existing contents of a writer of any size", async () => {
+    await fc.assert(
       fc.property(sample, fc.nat({ max: 300 }), fc.nat({ max: 50 }), (message, size, before) => {
         const writer = new ByteWriter(size);
         writer.bytes(Buffer.alloc(before, 0xee));

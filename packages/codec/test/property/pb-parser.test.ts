@@ -1,5 +1,5 @@
 import { BinaryReader as PlainReader, WireType } from "@bufbuild/protobuf/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { PbParser } from "@dt/codec";
 import { EventLog } from "../event-log.ts";
@@ -53,8 +53,8 @@ function parse(buf: Buffer, cuts: readonly number[]): string[] {
 const encoded = sample.map((message) => Buffer.from(Sample.encode(message).finish()));
 
 describe("any split of a message", () => {
-  it("at one position yields the same events", () => {
-    fc.assert(
+  it("at one position yields the same events", async () => {
+    await fc.assert(
       fc.property(encoded, (buf) => {
         const expected = expectedEvents(buf);
         const step = Math.max(1, buf.length >> 8);
@@ -66,8 +66,8 @@ describe("any split of a message", () => {
     );
   });
 
-  it("at many positions yields the same events", () => {
-    fc.assert(
+  it("at many positions yields the same events", async () => {
+    await fc.assert(
       fc.property(encoded, fc.array(fc.nat(), { maxLength: 20 }), (buf, positions) => {
         const cuts = positions.map((position) => position % (buf.length + 1)).sort((a, b) => a - b);
         expect(parse(buf, cuts)).toEqual(expectedEvents(buf));
@@ -75,8 +75,8 @@ describe("any split of a message", () => {
     );
   });
 
-  it("into single bytes yields the same events", () => {
-    fc.assert(
+  it("into single bytes yields the same events", async () => {
+    await fc.assert(
       fc.property(encoded, (buf) => {
         expect(parse(buf, [...buf.keys()])).toEqual(expectedEvents(buf));
       }),
@@ -86,10 +86,10 @@ describe("any split of a message", () => {
 });
 
 describe("a sink", () => {
-  it("receives end exactly once, as its last call, for any input and abort point", () => {
+  it("receives end exactly once, as its last call, for any input and abort point", async () => {
     const noise = fc.uint8Array({ maxLength: 60 }).map((array) => Buffer.from(array));
     const input = fc.oneof(noise, encoded);
-    fc.assert(
+    await fc.assert(
       fc.property(input, fc.nat({ max: 60 }), fc.nat({ max: 20 }), (buf, cut, abortAfter) => {
         const log = new EventLog();
         const parser = new PbParser();

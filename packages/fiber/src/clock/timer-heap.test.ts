@@ -1,17 +1,17 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { TimerHeap, type Timer } from "./timer-heap.ts";
 
 const nothing = (): void => {};
 
-test("pops timers by deadline, then by insertion order, after arbitrary removals", () => {
+test("pops timers by deadline, then by insertion order, after arbitrary removals", async () => {
   const step = fc.oneof(
     { arbitrary: fc.record({ add: fc.integer({ min: 0, max: 60 }) }), weight: 6 },
     { arbitrary: fc.record({ remove: fc.nat() }), weight: 3 },
     { arbitrary: fc.record({ pop: fc.integer({ min: 0, max: 20 }) }), weight: 1 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 30, maxLength: 150, size: "max" }), (steps) => {
       const heap = new TimerHeap();
       const model: Timer[] = [];

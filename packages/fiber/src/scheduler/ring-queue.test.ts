@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { RingQueue } from "./ring-queue.ts";
 
-test("returns items in FIFO order across wraparound and growth", () => {
+test("returns items in FIFO order across wraparound and growth", async () => {
   const step = fc.oneof(fc.constant("shift" as const), fc.integer());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), fc.integer({ min: 1, max: 9 }), (steps, n) => {
       const queue = new RingQueue<number>(n);
       const model: number[] = [];

@@ -110,8 +110,7 @@ it("keeps a connection that cancels thousands of watches", async () => {
   expect(headers[":status"]).toBe(200);
 });
 
-it("reports a connection that exceeds the limit on canceled calls", async ({ skip }) => {
-  skip(Number.parseInt(process.versions.node) < 26, "older versions of Node report no error");
+it("reports a connection that exceeds the limit on canceled calls", async () => {
   const addresses: string[] = [];
   const socket = openSocket(
     await listen(new BusyHost(), { onProtocolError: (_, address) => addresses.push(address) }),

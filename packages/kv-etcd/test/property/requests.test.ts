@@ -1,5 +1,5 @@
 import { mutations, RUNS, split } from "@dt/test-kit/property";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { GrpcFrames, toFrame } from "../../src/port/grpc-frames.ts";
 import { EtcdError } from "../../src/protocol/etcd-error.ts";
@@ -45,7 +45,7 @@ function attempt<T>(parse: () => T): T | string {
   }
 }
 
-test("any byte stream gives the same gRPC messages or error in chunks of any size", () => {
+test("any byte stream gives the same gRPC messages or error in chunks of any size", async () => {
   const stream = fc
     .array(BYTES, { minLength: 1 })
     .map((all) => Buffer.concat(all.map((each) => toFrame(each))));
@@ -56,10 +56,10 @@ test("any byte stream gives the same gRPC messages or error in chunks of any siz
   const property = fc.property(fc.oneof(BYTES, mutations(stream)), SIZES, (bytes, sizes) => {
     expect(messagesOf(split(bytes, sizes))).toEqual(messagesOf([bytes]));
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test("any protobuf message gives a request of bounded size or an etcd error", () => {
+test("any protobuf message gives a request of bounded size or an etcd error", async () => {
   const valid = TXNS.map((txn) => Buffer.from(encodeMessage(TXN, txn)));
   const input = fc.oneof(fc.tuple(TYPES, BYTES), fc.tuple(fc.constant(TXN), mutations(valid)));
   // Concatenated messages merge, so repetition reaches the limit on values.
@@ -68,10 +68,10 @@ test("any protobuf message gives a request of bounded size or an etcd error", ()
     const text = JSON.stringify(attempt(() => writeJson(type, decodeMessage(type, whole))));
     expect(text.split("{").length).toBeLessThanOrEqual(Math.min(whole.length, MAX_VALUES) + 2);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test("any JSON body gives requests or an etcd error", () => {
+test("any JSON body gives requests or an etcd error", async () => {
   const valid = TXNS.map((txn) => Buffer.from(JSON.stringify(writeJson(TXN, txn))));
   const names = fc.constantFrom(
     "key",
@@ -94,10 +94,10 @@ test("any JSON body gives requests or an etcd error", () => {
     const result = attempt(() => parseBody(body).map((value) => readJson(type, value)));
     expect(typeof result === "string" ? 0 : result.length).toBeLessThanOrEqual(body.length + 1);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test("a body of several JSON values gives each of them, with 64-bit integers exact", () => {
+test("a body of several JSON values gives each of them, with 64-bit integers exact", async () => {
   const property = fc.property(
     fc.array(fc.tuple(fc.string({ unit: "grapheme" }), INT64), { minLength: 1 }),
     fc.constantFrom("", "\n"),
@@ -109,5 +109,5 @@ test("a body of several JSON values gives each of them, with 64-bit integers exa
       expect(values.map(({ name, ID }) => [name, BigInt(ID)])).toEqual(pairs);
     },
   );
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

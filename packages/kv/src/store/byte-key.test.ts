@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Rejection } from "../rejection.ts";
 import {
@@ -49,10 +49,10 @@ describe("a key in a request", () => {
     expect(check(Buffer.from(key))).toBe(outcome);
   });
 
-  it("is accepted exactly when it is well-formed and has no empty segment", () => {
+  it("is accepted exactly when it is well-formed and has no empty segment", async () => {
     const bytes = fc.uint8Array({ maxLength: 12 }).map((array) => Buffer.from(array));
     const texts = fc.string({ unit: fc.constantFrom("a", "/", "ä", "🙂"), maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           bytes,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { toByteKey, type ByteKey } from "./byte-key.ts";
 import { ChildList } from "./child-list.ts";
@@ -54,10 +54,10 @@ describe("a child list", () => {
     expect(keysOf(new ChildList<Node>(), toByteKey("a"))).toEqual([]);
   });
 
-  it("matches a sorted array", () => {
+  it("matches a sorted array", async () => {
     const name = fc.string({ unit: fc.constantFrom("a", "b", "ä", "🙂", "\uf000"), minLength: 1 });
     const step = fc.record({ name, isInsert: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), name, (steps, after) => {
         const list = new ChildList<Node>();
         const nodes = new Map<string, ValueNode>();

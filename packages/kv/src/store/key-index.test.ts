@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MAX_KEY_BYTES, toByteKey, type ByteKey } from "./byte-key.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -33,11 +33,11 @@ describe("the key index", () => {
     expect(index.find(Buffer.alloc(9000, "k"), 0, 9000)).toBeNull();
   });
 
-  it("finds the remaining keys after any removals", () => {
+  it("finds the remaining keys after any removals", async () => {
     // Short keys in a table that is two thirds full produce long probe sequences.
     const key = fc.string({ unit: fc.constantFrom("a", "b", "c"), maxLength: 4 });
     const step = fc.record({ key, isAdd: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 400 }), (steps) => {
         const index = new KeyIndex();
         const model = new Map<string, ValueNode>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { toByteKey } from "./byte-key.ts";
 import { ValueNode } from "./node.ts";
@@ -157,13 +157,13 @@ describe("the record space", () => {
     expect(node.version).toBe(2 ** 32);
   });
 
-  it("never overlaps two records", () => {
+  it("never overlaps two records", async () => {
     const step = fc.record({
       at: fc.nat({ max: 19 }),
       size: fc.oneof(fc.nat({ max: 60 }), fc.nat({ max: 300 }), fc.constantFrom(4000, 4056, 4057)),
       isFree: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
         const space = new RecordSpace();
         const live = new Map<number, Kept>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { toByteKey } from "../store/byte-key.ts";
 import { WatchIndex } from "./watch-index.ts";
@@ -12,8 +12,8 @@ function find(index: WatchIndex<number>, key: string): number[] {
   return found.toSorted((a, b) => a - b);
 }
 
-it("finds the watchers of a key after any additions and removals", () => {
-  fc.assert(
+it("finds the watchers of a key after any additions and removals", async () => {
+  await fc.assert(
     fc.property(fc.array(entry), fc.array(fc.nat()), fc.array(text), (entries, leaving, keys) => {
       const index = new WatchIndex<number>();
       const left = new Map(entries.map((each, i) => [i, each]));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeBatchPut } from "../../src/command/write/batch-put.ts";
 import { encodeCas, type CasExpectation } from "../../src/command/write/cas.ts";
 import { encodeDelete } from "../../src/command/write/delete.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodePut } from "../../src/command/write/put.ts";
 import { EntryKind } from "../../src/command/numbers.ts";
@@ -35,8 +35,8 @@ function damage(entry: Entry, at: number, byte: number, isCut: boolean): Entry {
 }
 
 describe("two state machines", () => {
-  it("return the same results and reach the same state for any entries", () => {
-    fc.assert(
+  it("return the same results and reach the same state for any entries", async () => {
+    await fc.assert(
       fc.property(fc.array(entryArbitrary, { maxLength: 80 }), (entries) => {
         const [one, other] = [new KvStateMachine(), new KvStateMachine()];
         expect(applyAll(one, entries)).toEqual(applyAll(other, entries));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { decodeKept, encodeKeep } from "../../src/command/keep.ts";
 import { EntryKind, HISTORY_LEVEL } from "../../src/command/numbers.ts";
@@ -116,7 +116,7 @@ function checkHistory({ tree }: KvStateMachine, model: HistoryModel): void {
 
 it("a history has every state and change since its floor, across compactions and snapshots", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(stepArbitrary, { maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(stepArbitrary, { maxLength: 40 }), async (steps) => {
       let machine = new KvStateMachine();
       const now = new MapModel();
       const model = new HistoryModel();

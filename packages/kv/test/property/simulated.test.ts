@@ -3,7 +3,7 @@ import { SIM_EPOCH_MS } from "@dt/raft/testing/internal";
 import { scheduler } from "@dt/rpc/internal";
 import type { EntryCursor } from "@dt/raft";
 import { RUN_FACTOR, SEED } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../../src/command/numbers.ts";
 import { encodeRevision } from "../../src/command/write/put.ts";
@@ -187,7 +187,7 @@ function check(model: MapModel, step: Step, { result, term, timestampMs }: Appli
 
 /** Runs one seed, and checks every result and the final tree against the model. */
 async function simulate(seed: number, create: (appliedLog: AppliedLog) => KvStateMachine) {
-  const steps = fc.sample(stepArbitrary, { seed, numRuns: 1000 });
+  const steps = await fc.sample(stepArbitrary, { seed, numRuns: 1000 });
   const written = new Map<string, Step>();
   const appliedLog = new AppliedLog();
   const { restores } = await simulateStateMachine(seed, {

@@ -1,5 +1,5 @@
 import { RUN_FACTOR } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { isJob, TreeWriter } from "../../src/apply/tree-writer.ts";
 import { EntryKind, TXN_WORK_LEVEL } from "../../src/command/numbers.ts";
@@ -42,7 +42,7 @@ function describeNode({ key, recordBuf, recordStart, recordEnd }: Node): string 
 
 const contentOf = (view: TreeReader): string => nodesOf(view).map(describeNode).join("\n");
 
-it("an entry has the same effect in slices, and readers see only whole revisions", () => {
+it("an entry has the same effect in slices, and readers see only whole revisions", async () => {
   const entry = fc.oneof(
     writeArbitrary.map(entryOf),
     leaseWriteArbitrary.map(leaseEntryOf),
@@ -51,7 +51,7 @@ it("an entry has the same effect in slices, and readers see only whole revisions
       .map((txns) => ({ kind: EntryKind.txn, payload: payload(encodeTxns, txns) })),
   );
   let pauses = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(entry, { minLength: 10, maxLength: 40 }),
       fc.nat({ max: 20 }),
@@ -104,7 +104,7 @@ function selects({ scope, key, end }: Selection, node: Node, { rules }: Tree): b
   }
 }
 
-it("a read in slices returns its revision in any order, despite writes between the slices", () => {
+it("a read in slices returns its revision in any order, despite writes between the slices", async () => {
   const key = keyArbitrary.map(toByteKey);
   const query = fc.record({
     selection: fc.oneof(
@@ -128,7 +128,7 @@ it("a read in slices returns its revision in any order, despite writes between t
     isDescending: fc.boolean(),
   });
   const writes = fc.array(writeArbitrary.map(entryOf), { maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(writes, writes, query, (before, during, drawn) => {
       const machine = new KvStateMachine();
       const { tree } = machine;

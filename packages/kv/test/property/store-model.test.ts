@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { KvStateMachine } from "../../src/state-machine.ts";
 import { keyText, toByteKey } from "../../src/store/byte-key.ts";
@@ -23,8 +23,8 @@ function applyAll(writes: readonly Write[]): { stateMachine: KvStateMachine; mod
 
 const writesArbitrary = fc.array(writeArbitrary, { maxLength: 60 });
 
-it("every write has the same result and effect as in the model", () => {
-  fc.assert(
+it("every write has the same result and effect as in the model", async () => {
+  await fc.assert(
     fc.property(writesArbitrary, (writes) => {
       const { stateMachine, model } = applyAll(writes);
       const { tree } = stateMachine;
@@ -39,14 +39,14 @@ it("every write has the same result and effect as in the model", () => {
   );
 });
 
-it("every list page and count matches the model", () => {
+it("every list page and count matches the model", async () => {
   const pageArbitrary = fc.record({
     directory: keyArbitrary.map(plain),
     isRecursive: fc.boolean(),
     limit: fc.integer({ min: 1, max: 5 }),
     startAfter: fc.option(keyArbitrary.map(plain)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(writesArbitrary, pageArbitrary, (writes, request) => {
       const { stateMachine, model } = applyAll(writes);
       const directory = stateMachine.tree.find(toByteKey(request.directory));

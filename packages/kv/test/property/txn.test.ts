@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../../src/command/numbers.ts";
 import { decodeTxns } from "../../src/command/txn/txn-response.ts";
@@ -14,7 +14,7 @@ import { txnArbitrary } from "./txns.ts";
 
 const START_MS = 1_800_000_000_000;
 
-it("transactions have the same results and effects as in the model", () => {
+it("transactions have the same results and effects as in the model", async () => {
   const step = fc.oneof(
     writeArbitrary.map((write) => ({ write })),
     leaseWriteArbitrary.map((lease) => ({ lease })),
@@ -23,7 +23,7 @@ it("transactions have the same results and effects as in the model", () => {
       arbitrary: fc.array(txnArbitrary, { minLength: 1, maxLength: 3 }).map((txns) => ({ txns })),
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const machine = new KvStateMachine();
       const model = new MapModel();

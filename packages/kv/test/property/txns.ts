@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Txn, TxnCompare, TxnOperation } from "../../src/command/txn/txn-request.ts";
 import { keyArbitrary, leaseArbitrary, valueArbitrary } from "./commands.ts";
 

@@ -1,5 +1,5 @@
 import { RaftClient } from "@dt/raft";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { KvClient, type KvChange, type KvWatch, type WatchOptions } from "../../src/index.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "../kv-cluster.ts";
@@ -98,7 +98,7 @@ function treeOf(changes: readonly KvChange[]): Map<string, number> {
 it("watches see every write for any window size and start revision", async () => {
   const [{ host, port } = { host: "", port: 0 }] = cluster.addresses;
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
       await using raft = new RaftClient({
         endpoints: [{ host, port }],
         rpc: { streamWindowBytes: 1024, streamWindowMessages: 2 },

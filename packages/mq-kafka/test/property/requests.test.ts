@@ -1,6 +1,6 @@
 import { blob, request } from "@dt/test-kit/kafka-frames";
 import { mutations, RUNS, split } from "@dt/test-kit/property";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeRequest } from "../../src/handlers/dispatch.ts";
 import type { KafkaLogin } from "../../src/handlers/kafka-login.ts";
@@ -72,7 +72,7 @@ function expectProtocolError(error: unknown): void {
 }
 
 test("every request round-trips", async () => {
-  const property = fc.asyncProperty(MESSAGES, async ({ api, version, message }) => {
+  const property = fc.property(MESSAGES, async ({ api, version, message }) => {
     const bytes = await encode(api, version, message);
     const reader = new MessageReader(bytes, 0, bytes.length, version, version >= api.flexible);
     expect(reader.message(api.request)).toEqual(message);
@@ -82,10 +82,12 @@ test("every request round-trips", async () => {
 
 test("any frame gives a request with no more elements than bytes, or a protocol error", async () => {
   const valid = await Promise.all(
-    fc.sample(MESSAGES, { ...RUNS, numRuns: 200 }).map(async ({ api, version, message }) => {
-      const tags = Buffer.alloc(version >= api.flexible ? 1 : 0);
-      return request(api.key, version, tags, await encode(api, version, message));
-    }),
+    (await fc.sample(MESSAGES, { ...RUNS, numRuns: 200 })).map(
+      async ({ api, version, message }) => {
+        const tags = Buffer.alloc(version >= api.flexible ? 1 : 0);
+        return request(api.key, version, tags, await encode(api, version, message));
+      },
+    ),
   );
   const property = fc.property(fc.oneof(BYTES, mutations(fc.constantFrom(...valid))), (frame) => {
     let elementCount = 0;
@@ -96,10 +98,10 @@ test("any frame gives a request with no more elements than bytes, or a protocol 
     }
     expect(elementCount).toBeLessThanOrEqual(frame.length);
   });
-  fc.assert(property, { ...RUNS, numRuns: 5 * RUNS.numRuns });
+  await fc.assert(property, { ...RUNS, numRuns: 5 * RUNS.numRuns });
 });
 
-test("any byte stream gives the same frames in chunks of any size, or a protocol error", () => {
+test("any byte stream gives the same frames in chunks of any size, or a protocol error", async () => {
   const stream = mutations(
     fc.array(BYTES, { minLength: 1 }).map((all) => Buffer.concat(all.map(blob))),
   );
@@ -120,5 +122,5 @@ test("any byte stream gives the same frames in chunks of any size, or a protocol
   const property = fc.property(stream, SIZES, (bytes, sizes) => {
     expect(framesOf(split(bytes, sizes))).toEqual(framesOf([bytes]));
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { encodeSettle, readSettle, type SettledJob } from "../command/work.ts";
 import { offsetsOf, packRange } from "./delayed-range.ts";
@@ -70,11 +70,11 @@ it.each([
   expect(readQueues(new ByteReader().attach(stored, 0, stored.length))).toEqual(queues.all);
 });
 
-it("packs any ascending offsets into a range", () => {
+it("packs any ascending offsets into a range", async () => {
   const gaps = fc.array(fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 2 ** 31 - 1 })), {
     minLength: 1,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(gaps, (all) => {
       let offset = 2 ** 40;
       const offsets = all.map((gap) => (offset += gap));
@@ -85,9 +85,9 @@ it("packs any ascending offsets into a range", () => {
   );
 });
 
-it("forgets the oldest ids first, also when ids return or are deleted", () => {
+it("forgets the oldest ids first, also when ids return or are deleted", async () => {
   const step = fc.tuple(fc.constantFrom("a", "b", "c", "d"), fc.option(fc.nat(8)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: "medium" }), (steps) => {
       const ids = new SeenIds();
       let model: (readonly [string, number])[] = [];

@@ -1,7 +1,7 @@
 import { crc32c } from "@dt/codec/internal";
 import { memoryBudget } from "@dt/rpc/internal";
 import { RUN_FACTOR } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { BatchWriter } from "../../src/batch/batch-writer.ts";
 import { checkBatch } from "../../src/batch/check-batch.ts";
@@ -86,8 +86,8 @@ describe.each([
   ["Snappy", readSnappy, snappySlices, packSnappy],
   ["LZ4", readLz4, lz4Slices, packLz4],
 ] as const)("%s", TIMEOUT, (name, read, slices, pack) => {
-  it("restores any data, exactly up to the limit", () => {
-    fc.assert(
+  it("restores any data, exactly up to the limit", async () => {
+    await fc.assert(
       fc.property(compressed, (data) => {
         expect(read(data[name], data.plain.length).equals(data.plain)).toBe(true);
         expect(() => read(data[name], data.plain.length - 1)).toThrow("exceeds");
@@ -96,9 +96,9 @@ describe.each([
     );
   });
 
-  it("returns bounded output or throws a RangeError for any input", () => {
+  it("returns bounded output or throws a RangeError for any input", async () => {
     const mutated = fc.tuple(compressed, mutation).map(([data, mutate]) => mutate(data[name]));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(bytes(0, 100), mutated), (input) => {
         let output: Buffer;
         try {
@@ -151,7 +151,7 @@ async function validate(batch: Buffer, codec: number): Promise<string | null> {
 describe("a record batch", TIMEOUT, () => {
   it("is accepted and read back with any records and any codec", async () => {
     await fc.assert(
-      fc.asyncProperty(records, packer, async (inputs, [, codec, pack]) => {
+      fc.property(records, packer, async (inputs, [, codec, pack]) => {
         const batch = packedBatch(batchOf(inputs), codec, pack);
         expect(await validate(batch, codec)).toBeNull();
         const messages = new MessageReader(SOURCE, batch, 0, new BatchCodecs()).next();
@@ -170,7 +170,7 @@ describe("a record batch", TIMEOUT, () => {
 
   it("with corrupt records is either rejected with a code or readable in full", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         records,
         packer,
         mutation,
@@ -205,8 +205,8 @@ describe("a record batch", TIMEOUT, () => {
     expect(new MessageReader(SOURCE, batch, 0, new BatchCodecs()).next()).toHaveLength(1);
   });
 
-  it("with any header is either rejected with a code or has its stated record count", () => {
-    fc.assert(
+  it("with any header is either rejected with a code or has its stated record count", async () => {
+    await fc.assert(
       fc.property(
         records,
         fc.nat(BATCH_HEADER_BYTES - 1),

@@ -55,11 +55,11 @@ export function watchThreadPool(): void {
 function probe(): void {
   const loopBefore = performance.eventLoopUtilization();
   const cpuBefore = process.cpuUsage();
-  // Node 22.12 lacks this. `active` is too high on an overloaded machine, because it includes the wait for a core.
-  const ownBefore = "threadCpuUsage" in process ? process.threadCpuUsage() : null;
+  // The loop's `active` time is too high on an overloaded machine, because it includes the wait for a core.
+  const ownBefore = process.threadCpuUsage();
   randomBytes(1, () => {
     const { idle, active } = performance.eventLoopUtilization(loopBefore);
-    const ownMs = ownBefore === null ? active : process.threadCpuUsage(ownBefore).user / 1000;
+    const ownMs = process.threadCpuUsage(ownBefore).user / 1000;
     const otherThreadsMs = process.cpuUsage(cpuBefore).user / 1000 - ownMs;
     if (idle < BUSY_MS || otherThreadsMs < Math.max(BUSY_CPU_MS, BUSY_CORES * idle)) {
       isWatching = false;

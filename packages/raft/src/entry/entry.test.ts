@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { crc32 } from "@dt/codec";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, test } from "vitest";
 import { BatchBuilder, singleEntry } from "./batch-builder.ts";
 import { recordOffset, scanRecords, sliceBatch, type EntryBatch } from "./entry-batch.ts";
@@ -40,8 +40,8 @@ describe("records", () => {
     assert.equal(chain, expected.readUInt32BE(4));
   });
 
-  test("sealed batches round-trip through a scan", () => {
-    fc.assert(
+  test("sealed batches round-trip through a scan", async () => {
+    await fc.assert(
       fc.property(payloads, (list) => {
         const batch = batchOf(list, 5, 2, 99);
         const run = scanRecords(batch.bytes, 0, batch.bytes.length, 4, 2, 99);
@@ -98,8 +98,8 @@ describe("records", () => {
     assert.equal(reasonOf([a, Buffer.alloc(64)]), "length 2");
   });
 
-  test("a slice equals a batch built from the same entries", () => {
-    fc.assert(
+  test("a slice equals a batch built from the same entries", async () => {
+    await fc.assert(
       fc.property(payloads, fc.nat(), fc.nat(), (list, x, y) => {
         const from = x % list.length;
         const to = from + (y % (list.length - from));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkLinearizable, type RegisterOperation } from "./linearizability.ts";
 
@@ -57,7 +57,7 @@ describe("non-linearizable histories", () => {
   });
 });
 
-test("agrees with a brute-force search", () => {
+test("agrees with a brute-force search", async () => {
   const time = fc.integer({ min: 0, max: 12 });
   const operation = fc.record({
     isWrite: fc.boolean(),
@@ -66,7 +66,7 @@ test("agrees with a brute-force search", () => {
     pick: fc.nat(),
   });
   let bad = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 7 }), (drafts) => {
       const writes = drafts.filter(({ isWrite }) => isWrite).length;
       let next = 1;

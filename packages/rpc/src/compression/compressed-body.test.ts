@@ -1,6 +1,6 @@
 import * as zlib from "node:zlib";
 import { needs } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Algorithm, HAS_ZSTD } from "./algorithm.ts";
 import { COMPRESSED_HEADER_BYTES, Compressor, expand } from "./compressed-body.ts";
@@ -16,9 +16,9 @@ function compressedBody(algorithm: Algorithm, byteCount: number, compressed: Buf
 }
 
 describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
-  test("round-trips a body at any offset in its buffer", () => {
+  test("round-trips a body at any offset in its buffer", async () => {
     const compressor = new Compressor(algorithm, 10);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 50 }), fc.nat(100), (part, before) => {
         const body = Buffer.concat(Array.from({ length: 40 }, () => part));
         const buf = Buffer.concat([Buffer.alloc(before, 1), body]);
@@ -40,8 +40,8 @@ describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
     });
   });
 
-  test("returns a body or a rejection for garbage, and never throws", () => {
-    fc.assert(
+  test("returns a body or a rejection for garbage, and never throws", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(1000), (garbage, byteCount) => {
         const body = compressedBody(algorithm, byteCount, Buffer.from(garbage));
         const plain = expand(body, 0, body.length, MIB);

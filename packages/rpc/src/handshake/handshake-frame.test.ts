@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { encodeChallengeResponse, encodeChallenge, readAuthStep } from "./auth-step-frame.ts";
 import { FrameCollector } from "./frame-collector.ts";
@@ -169,10 +169,10 @@ describe("handshake frames", () => {
 });
 
 describe("FrameCollector", () => {
-  test("finds the frame and the bytes after it, however they are split", () => {
+  test("finds the frame and the bytes after it, however they are split", async () => {
     const offer = encodeOffer(identity, limits);
     const bytes = Buffer.concat([offer, Buffer.from("rest")]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: bytes.length })), (cuts) => {
         const collector = new FrameCollector(1000);
         const ends = [...new Set([...cuts, bytes.length])].sort((a, b) => a - b);

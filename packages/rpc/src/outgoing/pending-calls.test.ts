@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { PendingCalls, type PendingCall } from "./pending-calls.ts";
 import type { CallCompletion } from "./call-completion.ts";
@@ -34,8 +34,8 @@ describe("PendingCalls", () => {
     expect(calls.find(last.seq)).toBe(last);
   });
 
-  test("behaves like a map from seq to call, in any completion order", () => {
-    fc.assert(
+  test("behaves like a map from seq to call, in any completion order", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 5 }), { maxLength: 2000 }), (steps) => {
         const calls = create();
         const model = new Map<number, PendingCall>();

@@ -15,7 +15,7 @@ const notifyAll = ({ target }: Event): void => {
 
 /**
  * Adds an abort listener to a signal that many calls share, using a single event listener for all. An `EventTarget`
- * compares each new listener with all existing ones, and Node 22 warns of a leak above ten. Idempotent.
+ * compares each new listener with all existing ones. Idempotent.
  */
 export function listenForAbort(signal: AbortSignal, listener: AbortListener): void {
   let listeners = listenersOf.get(signal);

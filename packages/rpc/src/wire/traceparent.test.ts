@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   isSampled,
@@ -55,8 +55,8 @@ describe("a traceparent", () => {
     expect(read(EXAMPLE.replace(/01$/, flags))).toBe(EXAMPLE.replace(/01$/, expected));
   });
 
-  test("is null or valid for random bytes, and parsing never throws", () => {
-    fc.assert(
+  test("is null or valid for random bytes, and parsing never throws", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         const text = readTraceparent(bytes, 0, bytes.length);
         return text === null || parseTraceparent(text) === text;

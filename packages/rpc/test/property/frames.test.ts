@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { RUN_FACTOR, until } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { memoryBudget } from "../../src/memory-budget.ts";
 import { HEADER_BYTES } from "../../src/wire/frame.ts";
@@ -42,7 +42,7 @@ test(
     const sizes = fc.array(size, { minLength: 1, maxLength: 300, size: "max" });
     const before = memoryBudget.exhaustedCount;
     await fc.assert(
-      fc.asyncProperty(sizes, cuts, async (lengths, at) => {
+      fc.property(sizes, cuts, async (lengths, at) => {
         received = [];
         const bodies = lengths.map((length, i) => Buffer.alloc(length, `${i} `));
         const peer = await rawClient(address);
@@ -80,7 +80,7 @@ test(
       });
     const parts = fc.array(fc.oneof(frame, frame, frame, fc.uint8Array()), { maxLength: 20 });
     await fc.assert(
-      fc.asyncProperty(parts, cuts, async (sent, at) => {
+      fc.property(parts, cuts, async (sent, at) => {
         const bytes = Buffer.concat(sent);
         const peer = await rawClient(address);
         await sendInPieces(peer, bytes, at);

@@ -1,5 +1,5 @@
 import { until } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { CommandTable, type IncomingRequest } from "../../src/index.ts";
 import { readText, writeText } from "../support/bodies.ts";
@@ -48,7 +48,7 @@ test("every call gets the reply to its own request, however calls and replies in
   let number = 0;
 
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 200 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 200 }), async (steps) => {
       const expected: Expected[] = [];
       const response = (index: number): void => {
         const [{ request, reply }] = kept.splice(index % kept.length, 1) as [Kept];

@@ -1,5 +1,5 @@
 import { until } from "@dt/test-kit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createClient, methodCommand } from "../../src/index.ts";
 import { ArchiveDefinition, ChatDefinition, type Line } from "../../examples/src/gen/chat.ts";
@@ -75,7 +75,7 @@ test("stream frames in any order and state close no connection and leak nothing"
     maxLength: 40,
   });
   await fc.assert(
-    fc.asyncProperty(frames, async (sent) => {
+    fc.property(frames, async (sent) => {
       const peer = await rawClient(address);
       peer.send(sent.join("") + rooms);
       // The last request always gets a response.

@@ -18,7 +18,6 @@ import {
 import type { Logger, Member, RaftServerDeps } from "@dt/raft";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker, optionsError } from "../errors.ts";
-import { loadSqlite } from "../sqlite/connection.ts";
 import { startWatchdog, type WatchdogOptions } from "../watchdog/watchdog.ts";
 import type { GatewayOptions } from "./caller.ts";
 import { DEFAULT_LOGGER } from "./default-logger.ts";
@@ -148,9 +147,6 @@ export async function serveReplica(
   const own = advertise ?? members.find((member) => member.nodeId === nodeId) ?? listen;
   if (own === undefined) {
     throw optionsError(`listen: is required, because node ${nodeId} is not in members`);
-  }
-  if (service.state === "sqlite") {
-    loadSqlite();
   }
   await startWatchdog(logger);
   const node = await startNode(

@@ -1,7 +1,7 @@
 // Hot path: per statement. Bench: apps/bench service.
 import type * as Sqlite from "node:sqlite";
 import { crc32 } from "node:zlib";
-import { CONSTRAINT, MAX_MESSAGE_LENGTH, optionsError, Rejection } from "../errors.ts";
+import { CONSTRAINT, MAX_MESSAGE_LENGTH, Rejection } from "../errors.ts";
 import type { Query, SqliteDatabase, SqlValue } from "./database.ts";
 import { FAILS, PRIVILEGED, type Recording, restore, type Step, SUCCEEDS } from "./recording.ts";
 import {
@@ -21,17 +21,12 @@ const MACHINE_FAULTS: ReadonlySet<number> = new Set([5, 7, 8, 9, 10, 11, 13, 14,
 /** CONSTRAINT and MISMATCH. */
 const VIOLATIONS: ReadonlySet<number> = new Set([19, 20]);
 const READONLY = 8;
-const EMPTY_BLOB = new Uint8Array(new ArrayBuffer(1), 0, 0);
 /** A full-text index does not match its content table. Statements cause that, so it occurs on every replica. */
 const CORRUPT_VTAB = 267;
 
-/** Loads `node:sqlite` on first use, because older versions of Node lack it. Throws DT_RPC_OPTIONS there. */
+/** Loads `node:sqlite` on first use, so that other services do not pay for it. */
 export function loadSqlite(): typeof Sqlite {
-  const sqlite = process.getBuiltinModule("node:sqlite") as typeof Sqlite | undefined;
-  if (sqlite === undefined || !("setAuthorizer" in sqlite.DatabaseSync.prototype)) {
-    throw optionsError(`state: SQLite needs Node 24.11 or later, not ${process.versions.node}`);
-  }
-  return sqlite;
+  return process.getBuiltinModule("node:sqlite");
 }
 
 /** The connection of each `database`. */
@@ -160,7 +155,7 @@ export class Connection {
         return;
       }
       const isScript = expected === SUCCEEDS && values.length === 0;
-      const bound = values.map((value) => toExactBound(restore(value)));
+      const bound = values.map((value) => toBound(restore(value)));
       this.#step(text, isScript ? null : this.#replayedStatement(text), "run", bound);
       changes = this.#outcome;
     } catch (error) {
@@ -188,7 +183,7 @@ export class Connection {
     }
   }
 
-  /** Call it when the schema has changed. Node 24.11 would otherwise return the old columns of `SELECT *` once more. */
+  /** Call it when the schema has changed. */
   forgetStatements(): void {
     this.#statements.clear();
     this.#replayed.clear();
@@ -209,7 +204,7 @@ export class Connection {
     }
     const { recording } = this;
     const isOldInput = this.access !== "read" && recording === null && !this.hasSqlLevel;
-    const bound = values.map(isOldInput ? toBound : toExactBound);
+    const bound = values.map(isOldInput ? toBound : toBound);
     if (this.access !== "read" && recording === null) {
       for (const value of bound) {
         this.checksum = crc32(
@@ -411,15 +406,6 @@ function describe(changes: number): string {
     return "failed";
   }
   return changes < 0 ? "succeeded" : `changed ${changes} rows`;
-}
-
-/** Node 24.11 reads an empty blob as an array without memory, and binds such an array as NULL. */
-export function withMemory<Value>(value: Value): Value | Uint8Array<ArrayBuffer> {
-  return value instanceof Uint8Array && value.length === 0 ? EMPTY_BLOB : value;
-}
-
-function toExactBound(value: SqlValue): Bound {
-  return withMemory(toBound(value));
 }
 
 /** `node:sqlite` binds every number as a real, so a text column would store 1 as "1.0". */

@@ -343,11 +343,13 @@ function checkText(source: DatabaseSync, table: string, column: string): void {
   }
 }
 
-/** Node 24.11 reads text only up to a NUL character. The names must be quoted. */
+/** Node 26.0 reads text only up to a NUL character. The names must be quoted. */
 function checkNul(source: DatabaseSync, table: string, column: string): void {
   const sql = `SELECT 1 FROM ${table} WHERE typeof(${column}) = 'text' AND instr(${column}, char(0))`;
   if (source.prepare(sql).get() !== undefined) {
-    throw new Error(`${table}.${column} has text with a NUL character; import it with Node 26`);
+    throw new Error(
+      `${table}.${column} has text with a NUL character; import it with the latest Node 26`,
+    );
   }
 }
 

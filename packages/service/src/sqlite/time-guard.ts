@@ -1,5 +1,5 @@
 import type { DatabaseSync, SQLOutputValue, StatementSync } from "node:sqlite";
-import { loadSqlite, withMemory } from "./connection.ts";
+import { loadSqlite } from "./connection.ts";
 import { foldName, quote } from "./tables.ts";
 
 const DEFINITIONS = `SELECT sql FROM sqlite_schema
@@ -30,7 +30,7 @@ export class TimeGuard {
     db.function("_dt_timed", (changed) => Number(needsCheck(changed === 1)));
     db.function("_dt_value", { useBigIntArguments: true }, (at, value) => {
       this.#row.length = Number(at);
-      return this.#row.push(withMemory(value));
+      return this.#row.push(value);
     });
     db.function("_dt_check", (table) => this.#check(Number(table)));
   }

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { canaryAssignment, movesBetween } from "./assignment.ts";
 import { matchesTraits, type Assignment, type CanaryRule } from "./canary-rule.ts";
@@ -38,7 +38,7 @@ describe("a canary assignment", () => {
   });
 });
 
-it("the moves between assignments are exactly those of all possible instances", () => {
+it("the moves between assignments are exactly those of all possible instances", async () => {
   const rule = fc.record(
     {
       release: fc.integer({ min: 1, max: 4 }),
@@ -58,7 +58,7 @@ it("the moves between assignments are exactly those of all possible instances", 
     .flatMap((labels) =>
       [[], ["a"], ["b"], ["a", "b"]].map((addresses) => ({ labels, addresses })),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(assignment, assignment, (before, after) => {
       const moves = instances.flatMap((traits) =>
         [5, 30, 70].map((position) =>

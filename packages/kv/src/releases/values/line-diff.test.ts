@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { diffLines, type LineChange } from "./line-diff.ts";
 
@@ -18,9 +18,9 @@ it("lists distant changes and nothing between them", () => {
   ]);
 });
 
-it("omits only lines that both texts have in the same order", () => {
+it("omits only lines that both texts have in the same order", async () => {
   const text = fc.array(fc.constantFrom("a", "b", "c", ""), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (before, after) => {
       const changes = diffLines(before.join("\n"), after.join("\n"));
       expect(unchanged(before, changes, "removed")).toEqual(unchanged(after, changes, "added"));

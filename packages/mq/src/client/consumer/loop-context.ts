@@ -36,7 +36,6 @@ export function markLoop<T, I extends AsyncIterator<T, void, void>>(
       return next();
     }
     isFirst = false;
-    // Node.js 22 tracks only the promises that are created after the first `run`.
     return context.run(reader, first);
   };
   return iterator;

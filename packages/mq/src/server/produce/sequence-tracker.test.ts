@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { PartitionState } from "../../partition/partition-state.ts";
 import { PendingBatch, SequenceTracker } from "./sequence-tracker.ts";
@@ -6,8 +6,8 @@ import { PendingBatch, SequenceTracker } from "./sequence-tracker.ts";
 const WAITER = { succeed: () => {}, fail: () => {}, reject: () => {} };
 const STEP = fc.tuple(fc.constantFrom("send", "commit", "restart"), fc.nat(2));
 
-test("interleaved producers get each batch appended once and in order", () => {
-  fc.assert(
+test("interleaved producers get each batch appended once and in order", async () => {
+  await fc.assert(
     fc.property(fc.array(STEP, { maxLength: 60, size: "max" }), (steps) => {
       const state = new PartitionState();
       const tracker = new SequenceTracker(state, () => null);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { EnvelopeFault } from "../snapshots/envelope.ts";
 import { SESSION_LIMITS, Admission, SessionTable, type SessionLimits } from "./session-table.ts";
@@ -217,7 +217,7 @@ test("a table without secrets decodes with no sessions and keeps the log clock",
   expect(use(table, 8, 1, 1, 6000)).toBe(Admission.apply);
 });
 
-test("X3 a table behaves identically after encoding and decoding, for any history", () => {
+test("X3 a table behaves identically after encoding and decoding, for any history", async () => {
   const step = fc.record({
     isOpening: fc.integer({ min: 0, max: 4 }).map((n) => n === 0),
     owner: fc.integer({ min: 1, max: 3 }),
@@ -226,7 +226,7 @@ test("X3 a table behaves identically after encoding and decoding, for any histor
     answered: fc.integer({ min: 1, max: 6 }),
     afterMs: fc.integer({ min: -50, max: 300 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.nat(60), (steps, copiedAt) => {
       const table = new SessionTable(LIMITS);
       let copy = new SessionTable(LIMITS);
