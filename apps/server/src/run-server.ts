@@ -1,13 +1,12 @@
 import { constants } from "node:os";
 import { ExitCode, ServerError } from "@dt/cluster";
-import { formatAddress } from "@dt/cluster/internal";
+import { formatAddress, isSecondCluster } from "@dt/cluster/internal";
 import type { RaftError } from "@dt/raft";
 import type { Logger } from "pino";
 import { contactsOf, readFormerMembership } from "./bootstrap/former-peers.ts";
 import { joinCluster } from "./bootstrap/join-cluster.ts";
 import { resolveNodeIdentity } from "./bootstrap/node-identity.ts";
 import { setAside, wasRemoved } from "./bootstrap/removed-node.ts";
-import { StoredCallers } from "./bootstrap/stored-callers.ts";
 import { loadConfig } from "./config/load-config.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { applyLinkFaults } from "./local-cluster/link-faults.ts";
@@ -125,6 +124,7 @@ async function serveUntilStopped(
   stop: StopRequest,
   reload: ReloadSignal,
   deps: ServerDeps,
+  clusterExists: boolean = false,
 ): Promise<ExitCode> {
   const stopping = new AbortController();
   void stop.cause.then(() => stopping.abort());
@@ -132,7 +132,13 @@ async function serveUntilStopped(
   let logger = rootLogger;
   if (given.nodeId === 0) {
     try {
-      config = await resolveNodeIdentity(given, rootLogger, stopping.signal, deps.fileSystem);
+      config = await resolveNodeIdentity(
+        given,
+        rootLogger,
+        stopping.signal,
+        clusterExists,
+        deps.fileSystem,
+      );
       logger = rootLogger.child({ node: config.nodeId });
     } catch (error) {
       if (stopping.signal.aborted) {
@@ -147,20 +153,28 @@ async function serveUntilStopped(
     stopping.abort();
     restarting.resolve(null);
   };
+  let mustJoin = false;
+  /** With `node.id: auto`, an initial member without data joins the cluster that it has found. Its directory is empty again then. */
+  const joinsInstead = (error: unknown): boolean =>
+    (mustJoin ||= given.nodeId === 0 && !clusterExists && isEmptyNode(error));
+  const startAgain = (): Promise<ExitCode> =>
+    serveUntilStopped(given, rootLogger, stop, reload, deps, mustJoin);
   const onGroupFailed = (error: RaftError): void =>
-    rejoins && isAbandoned(error) ? restart() : stop.request({ kind: "group", error });
+    joinsInstead(error) || (rejoins && isAbandoned(error))
+      ? restart()
+      : stop.request({ kind: "group", error });
   const server = await startServer(config, logger, onGroupFailed, deps, restart).catch(
     (error: unknown) =>
-      rejoins && error instanceof ServerError && isAbandoned(error.cause)
+      error instanceof ServerError &&
+      (joinsInstead(error.cause) || (rejoins && isAbandoned(error.cause)))
         ? null
         : Promise.reject(error),
   );
   if (server === null) {
-    await setAside(config, logger, deps.fileSystem);
-    return serveUntilStopped(given, rootLogger, stop, reload, deps);
-  }
-  if (given.nodeId === 0) {
-    await new StoredCallers(config, logger, deps.fileSystem).remove();
+    if (!mustJoin) {
+      await setAside(config, logger, deps.fileSystem);
+    }
+    return startAgain();
   }
   const { dataDir, members } = config;
   const listen = formatAddress({ host: config.listen.host, port: server.port });
@@ -180,7 +194,7 @@ async function serveUntilStopped(
     if (isRemoved) {
       await server.close();
       await setAside(config, logger, deps.fileSystem);
-      return serveUntilStopped(given, rootLogger, stop, reload, deps);
+      return startAgain();
     }
     if (config.members.length === 0) {
       void joinCluster(way, security, logger, stopping.signal);
@@ -190,7 +204,7 @@ async function serveUntilStopped(
   const cause = await Promise.race([stop.cause, restarting.promise]);
   if (cause === null) {
     await server.close();
-    return serveUntilStopped(given, rootLogger, stop, reload, deps);
+    return startAgain();
   }
   logger.info(describeCause(cause), "stopping");
   try {
@@ -203,7 +217,20 @@ async function serveUntilStopped(
     logger.error({ error }, "failed to close the node");
   }
   logger.info({}, "stopped");
+  if (cause.kind === "group" && isSecondCluster(cause.error)) {
+    process.stderr.write(`dt server: ${cause.error.message}\n`);
+    return ExitCode.dataDirectory;
+  }
   return cause.kind === "group" ? ExitCode.group : ExitCode.ok;
+}
+
+/** Whether the node has found its cluster before it had data of its own. */
+function isEmptyNode(error: unknown): boolean {
+  return (
+    isSecondCluster(error) &&
+    error.fault.code === "DT_RAFT_CLUSTER_EXISTS" &&
+    error.fault.stopFile === undefined
+  );
 }
 
 function isAbandoned(error: unknown): boolean {

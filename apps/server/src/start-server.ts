@@ -8,11 +8,13 @@ import { memoryBudget } from "@dt/rpc/internal";
 import { offlineStore } from "@dt/service/internal";
 import type { Logger } from "pino";
 import { pickKnown } from "@dt/codec/internal";
+import { seedSearch } from "./bootstrap/discovery.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ClientAccess } from "./endpoints/client-access.ts";
 import { Endpoints } from "./endpoints/endpoints.ts";
 import { findConsole } from "./http/console/console-files.ts";
 import { NodeHttp } from "./http/node-http.ts";
+import { isLaunched } from "./process/launcher.ts";
 import { registeredKinds } from "./registered-kinds.ts";
 import { RolloutController } from "./releases/rollout-controller.ts";
 import { CertificateWatch } from "./security/certificate-watch.ts";
@@ -86,6 +88,11 @@ export async function startServer(
         security,
         logger,
         seeds: (config.seeds ?? []).concat(config.seed ?? []),
+        // The launcher starts all nodes of its cluster itself.
+        search:
+          isLaunched() && config.seed === undefined
+            ? undefined
+            : seedSearch(config, security, logger),
         ports: portsOf(config),
         advertised: { etcd: config.etcd?.advertise, kafka: config.kafka?.advertise },
         onFailed: onGroupFailed,

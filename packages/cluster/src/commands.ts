@@ -3,7 +3,6 @@
 
 export const BACKUP_COMMANDS = { save: 68 } as const;
 export const WITNESS_COMMANDS = { ask: 90 } as const;
-export const DISCOVER_COMMAND = 91;
 export const ENDPOINT_COMMANDS = { find: 93 } as const;
 /** The command numbers of the monitor service, for `createClient`. Only nodes and administrators may call it. */
 export const MONITOR_COMMANDS = { metrics: 92, load: 94, look: 70, partitions: 71 } as const;

@@ -7,8 +7,8 @@ export const ExitCode = {
   /** Invalid arguments or configuration. Fix the problems listed on standard error. */
   config: 2,
   /**
-   * The data directory is in use, belongs to another node or cluster, is abandoned, or cannot be opened. It was not
-   * modified. Check `dataDir` and `node.id`, or stop the other process.
+   * The data directory is in use, belongs to another node or cluster, is abandoned, or cannot be opened. Or it
+   * is empty although the cluster exists, or began with other members. No data was modified. The message names the cause.
    */
   dataDirectory: 3,
   /**

@@ -41,7 +41,6 @@ export type { WantedGroups } from "./backup/wanted-groups.ts";
 export { groupsIn, keepRestored, placeRestored, restoredValue } from "./backup/restored-groups.ts";
 export {
   BACKUP_COMMANDS,
-  DISCOVER_COMMAND,
   RECOVER_COMMAND,
   ENDPOINT_COMMANDS,
   MONITOR_COMMANDS,
@@ -121,5 +120,5 @@ export { readMembers } from "./recovery/cluster-metadata.ts";
 export { NODE_NAMES } from "./node/node-options.ts";
 export { IDENTITIES } from "./acl/service-security.ts";
 export { RECOVERY_NAMES } from "./recovery/recovery-plan.ts";
-export { DISCOVERY_FILE } from "./backup/new-directory.ts";
+export { isSecondCluster } from "./node/founding.ts";
 export { failureDomains } from "./admin/fault-tolerance.ts";

@@ -63,6 +63,7 @@ export class FileLog implements RaftLog {
   skippedDamage: readonly DamagedRange[] = [];
   /** The group's incarnation. Undefined accepts the stored one. */
   #incarnation: number | undefined;
+  #givenVoters: readonly number[] | null = null;
 
   constructor(
     location: FileLogLocation,
@@ -114,6 +115,17 @@ export class FileLog implements RaftLog {
   /** See `RaftLog.setIncarnation`. */
   setIncarnation(incarnation: number): void {
     this.#incarnation = incarnation;
+  }
+
+  /** See `RaftLog.setInitialVoters`. @internal */
+  setInitialVoters(voters: readonly number[]): void {
+    this.#givenVoters = voters;
+  }
+
+  /** See `RaftLog.initialVoters`. @internal */
+  get initialVoters(): readonly number[] | null {
+    const { status } = this.#parts ?? this.#damaged ?? {};
+    return this.#givenVoters && (status?.status.initialVoters ?? null);
   }
 
   /** See `RaftLog.repair`. Calls must not overlap. Also rejects with the errors of `open`. */
@@ -308,6 +320,7 @@ export class FileLog implements RaftLog {
     const use = {
       journalLife: this.#journal?.life ?? 0,
       incarnation: this.#incarnation,
+      initialVoters: this.#givenVoters,
       skippedIndex: this.#skippedIndex,
     };
     await importBundledFile(fileSystem, directory, identity);

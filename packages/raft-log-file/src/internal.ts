@@ -34,3 +34,4 @@ export {
 } from "./inspect/inspect-snapshots.ts";
 export { measureDisk } from "./fs/measure-disk.ts";
 export { readIdentity } from "./directory/identity-file.ts";
+export { discardBlank } from "./directory/discard-blank.ts";

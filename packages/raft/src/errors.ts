@@ -15,7 +15,9 @@ export interface LeaderHint {
  *
  * A node also sends these codes to a peer whose connection or request it rejects. No write has happened.
  *
- * - `DT_RAFT_WRONG_CLUSTER`: The peer belongs to another cluster. Fix the address or `clusterId`.
+ * - `DT_RAFT_WRONG_CLUSTER`: The peer belongs to another cluster, which may have the same `clusterId`. Fix the address or `clusterId`.
+ *   Restart a client whose cluster you have created again.
+ * - `DT_RAFT_NOT_FOUNDED`: The node has no data, and waits for the other initial members. Start them.
  * - `DT_RAFT_WRONG_MEMBER`: A different node responds at the member's address. Fix the addresses.
  * - `DT_RAFT_SELF_CONNECTION`: The peer has this node's own id. Fix the addresses or the ids.
  * - `DT_RAFT_MEMBER_IDENTITY`: `isMember` rejected the peer. Fix its credentials, or `isMember`.
@@ -83,6 +85,31 @@ export type RaftFault =
       readonly nodeId: NodeId;
       readonly peerId: NodeId;
       readonly startMs: number;
+    }
+  /**
+   * The cluster was founded without this node's data directory, which is therefore new or not mounted. The node has stopped.
+   * With `stopFile`, the node had founded a second cluster. It keeps that cluster's data, and starts again only if you delete the file.
+   * Remedy: Mount the node's data directory. If that is lost, add the node with a new id.
+   */
+  | {
+      readonly code: "DT_RAFT_CLUSTER_EXISTS";
+      readonly nodeId: NodeId;
+      /** The node that has the cluster's data, or 0 if its id is unknown. */
+      readonly peerId: NodeId;
+      readonly stopFile?: string;
+      /** Replaces the advice in the message. @internal */
+      readonly remedy?: string;
+    }
+  /**
+   * The options list other initial members than the data began with. The group does not start, and its data is unchanged.
+   * Remedy: List the stored ids again, and change the members while the group runs.
+   */
+  | {
+      readonly code: "DT_RAFT_INITIAL_MEMBERS";
+      readonly stored: readonly NodeId[];
+      readonly given: readonly NodeId[];
+      /** Replaces the advice in the message. @internal */
+      readonly remedy?: string;
     }
   /**
    * The log failed permanently, and the group has stopped. The request may have been executed.
@@ -423,6 +450,22 @@ function describe(fault: RaftFault): string {
       return `group ${fault.groupId} is stopped`;
     case "DT_RAFT_ABANDONED":
       return `node ${fault.peerId} reports that the cluster was recovered without node ${fault.nodeId} at ${new Date(fault.startMs).toISOString()}; add this machine with a new id and an empty data directory`;
+    case "DT_RAFT_CLUSTER_EXISTS": {
+      const { nodeId, peerId, stopFile } = fault;
+      const peer = peerId === 0 ? "another node" : `node ${peerId}`;
+      const remedy =
+        fault.remedy ??
+        "If the node's data directory is not mounted, mount it. If it is lost, start the node with a new id and no members, and add it with changeMembers";
+      return stopFile === undefined
+        ? `node ${nodeId} has no data, but ${peer} has the data of its cluster. ${remedy}`
+        : `node ${nodeId} has founded a new cluster, but ${peer} has the data of an older one. ${remedy}. To keep the new cluster instead, stop the old nodes and delete ${stopFile}`;
+    }
+    case "DT_RAFT_INITIAL_MEMBERS": {
+      const [stored, given] = [fault.stored, fault.given].map((ids) => ids.join(", ") || "none");
+      const remedy =
+        fault.remedy ?? "List the stored ids again, and change the members with changeMembers";
+      return `the options cannot change the members: the stored initial members are ${stored}, but the options list ${given}. ${remedy}`;
+    }
     case "DT_RAFT_LOG_FAILED":
       return `the log of group ${fault.groupId} failed; the group is stopped`;
     case "DT_RAFT_INCOMPLETE":

@@ -3,20 +3,19 @@ import { readIdentity } from "@dt/raft-log-file/internal";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import { Security } from "../security/security.ts";
-import { isBootstrapping } from "./discovery.ts";
 import { contactsOf, readFormerMembership } from "./former-peers.ts";
 import { allocateNodeId } from "./join-cluster.ts";
-import { StoredCallers } from "./stored-callers.ts";
 
 /**
- * Resolves `node.id: auto`. A node with data keeps the id in its data. A node without data is either the
- * initial member with its address in a new cluster, or a new node of an existing cluster. A node that
- * lost its data never reuses its old id, because its peers would rely on that data. A former member never bootstraps.
+ * Resolves `node.id: auto`. A node with data keeps the id in its data. A node without data takes the id of the initial
+ * member with its address, unless it knows that `clusterExists`. It then gets a new id, because its peers would rely on the data
+ * of the old one. A former member never founds a cluster.
  */
 export async function resolveNodeIdentity(
   config: ServerConfig,
   logger: Logger,
   signal: AbortSignal,
+  clusterExists: boolean,
   fileSystem: FileSystem = nodeFileSystem,
 ): Promise<ServerConfig> {
   const { members, advertise, dataDir } = config;
@@ -30,19 +29,15 @@ export async function resolveNodeIdentity(
   const initialMember = members.find(
     ({ host, port }) => host === advertise.host && port === advertise.port,
   );
-  const initialId = initialMember?.nodeId ?? 0;
   const former = await readFormerMembership(config, logger, fileSystem);
-  const callers = new StoredCallers(config, logger, fileSystem);
   if (former !== null) {
     logger.info(
       { directory: former.directory },
       "this node was a member, so it waits for its cluster; to create a new cluster, move that directory away",
     );
-  } else if (await isBootstrapping(config, initialId, security, logger, signal, callers)) {
-    logger.info({ nodeId: initialId }, "bootstrapping a new cluster");
-    return asNode(fresh, initialId);
+  } else if (initialMember !== undefined && !clusterExists) {
+    return asNode(fresh, initialMember.nodeId);
   }
-  await callers.remove();
   const contacts = contactsOf(config, former);
   const nodeId = await allocateNodeId({ ...config, contacts }, security, logger, signal);
   logger.info({ nodeId }, "the cluster assigned an id to this node");

@@ -14,7 +14,7 @@ const CONSTANT_LOOKUPS = 4;
 /** A lookup that times out can use up `SEED_MS` alone. */
 const FAILED_LOOKUPS = 2;
 const RETRY_MS = 100;
-export const SEED_MS = 5000;
+const SEED_MS = 5000;
 /** How long failed lookups are repeated once the name has resolved. Giving up early could miss a node. */
 const RESOLVED_MS = 120_000;
 

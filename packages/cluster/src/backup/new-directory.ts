@@ -11,8 +11,8 @@ import { storeSnapshot } from "./snapshot-file.ts";
 
 /** What a file system puts on a new volume. */
 const VOLUME_NAMES: readonly string[] = ["lost+found", ".snapshot", ".zfs"];
-/** A server with `node.id: auto` writes this file before it has data. */
-export const DISCOVERY_FILE = "discovery";
+/** A server of 0.6.0 with `node.id: auto` wrote this file before it had data. */
+const DISCOVERY_FILE = "discovery";
 /** Inside an existing directory, the data is written here first. */
 const STAGING = ".restoring";
 /** A node does not start on data without this file. */

@@ -9,6 +9,7 @@ import type {
   RaftServerDeps,
   ResolvedGroupOptions,
 } from "@dt/raft";
+import type { ClusterSearch } from "@dt/raft/internal";
 import type { DataDirectory, FileLogOptions, FileSystem } from "@dt/raft-log-file";
 import type { AuthIdentity, ServerOptions } from "@dt/rpc";
 import { type OptionNames } from "@dt/codec/internal";
@@ -61,6 +62,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly advertise?: HostPort | undefined;
   /** Addresses of other nodes, besides `members`. This node looks for its cluster there after all addresses have changed. Default: none. */
   readonly seeds?: readonly HostPort[] | undefined;
+  /** Looks for an existing cluster before this node founds one. @internal */
+  readonly search?: ClusterSearch | undefined;
   /** The group kinds that this node can host besides `tree` and `flat`, by name. */
   readonly kinds?: Readonly<Record<string, GroupKind>> | undefined;
   /**
@@ -94,8 +97,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   /** By default, `startNode` logs nothing, and `serve` of `dt/service` prints warnings and errors. */
   readonly logger?: NodeLogger | undefined;
   /**
-   * Called if the config group fails on this node. Close the node and start it again. After DT_RAFT_ABANDONED, the node has stopped
-   * serving and cannot start again. Default: the error is logged.
+   * Called if the config group fails on this node. Close the node and start it again. After DT_RAFT_ABANDONED or DT_RAFT_CLUSTER_EXISTS,
+   * the node has stopped serving, and a restart does not help. Default: the error is logged.
    */
   readonly onFailed?: ((error: RaftError) => void) | undefined;
   /** Enables `dt cluster recover`. `restart` must close the node and start it again. @internal */
@@ -172,6 +175,7 @@ export const NODE_NAMES: OptionNames<NodeOptions<never>> = {
   listen: true,
   advertise: true,
   seeds: true,
+  search: true,
   kinds: true,
   deleteMovedReplicas: true,
   failoverBehindProxy: true,

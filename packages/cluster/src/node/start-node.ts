@@ -12,7 +12,7 @@ import {
 } from "@dt/raft";
 import { resolveGroupOptions, DiscardedEntryError, addLocateCommand } from "@dt/raft/internal";
 import { DataDirectory } from "@dt/raft-log-file";
-import { resolveFileLogOptions } from "@dt/raft-log-file/internal";
+import { discardBlank, resolveFileLogOptions } from "@dt/raft-log-file/internal";
 import { DEFAULTS } from "@dt/rpc/internal";
 import { AclAge } from "../acl/acl-age.ts";
 import { confirmAcl, isAclUnchanged } from "../acl/acl-changes.ts";
@@ -66,6 +66,7 @@ import { assertNotAbandoned, readAbandoned, recordOwnAbandonment } from "./aband
 import { AddressChange } from "./address-change.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import { Drain } from "./drain.ts";
+import { afterListening, isLoopback, isSecondCluster, withCommands } from "./founding.ts";
 import { groupOptionsOn } from "./group-limits.ts";
 import { LeaderTasks } from "./leader-tasks.ts";
 import { NodeClient } from "./node-client.ts";
@@ -146,7 +147,7 @@ export async function startNode<S = undefined>(
     await options.beforeOpen?.(host.node);
     const node = await startStep(ExitCode.group, "cannot open the config group", () =>
       created.openConfigGroup(recoveryProblem),
-    );
+    ).catch((error: unknown) => refuseSecondCluster((error as Error).cause, error));
     const services = options.setup?.(node) as S;
     let port: number;
     try {
@@ -154,6 +155,9 @@ export async function startNode<S = undefined>(
     } finally {
       // The node may have met a survivor while its groups opened.
       await checkAbandonment();
+      if (node.raft.refusal !== null) {
+        await refuseSecondCluster(node.raft.refusal);
+      }
     }
     const close = (): Promise<void> => created.close();
     return { ...node, port, services, close, [Symbol.asyncDispose]: close };
@@ -169,6 +173,13 @@ export async function startNode<S = undefined>(
       );
     throw error;
   }
+}
+
+/** Rejects with the exit code of a wrong data directory if `cause` is a refusal to form a second cluster, and with `other` if not. */
+function refuseSecondCluster(cause: unknown, other?: unknown): Promise<never> {
+  return isSecondCluster(cause)
+    ? startStep(ExitCode.dataDirectory, "cannot start", () => Promise.reject(withCommands(cause)))
+    : Promise.reject(other);
 }
 
 const INVALID_OPTIONS = "invalid options";
@@ -203,6 +214,7 @@ function resolve(options: NodeOptions<unknown>) {
     security: options.security ?? NO_SECURITY,
     restart: options.recovery?.restart,
     seeds: options.seeds ?? [],
+    search: options.search,
     ports: options.ports ?? [],
     advertised: options.advertised ?? {},
     auditRetentionMs: options.auditRetentionMs ?? 0,
@@ -240,6 +252,8 @@ class NodeHost {
   #audit: AuditTrail | null = null;
   #onApplied: () => void = ignore;
   #closing: Promise<void> | null = null;
+  readonly #listening = Promise.withResolvers<void>();
+  readonly #directoryDeps: NodeDeps;
   #isAbandoned = false;
   /** The config group has applied entries that a recovery has discarded, so it must start empty. */
   #isOutdated = false;
@@ -251,6 +265,12 @@ class NodeHost {
     // A low limit on requests must not apply to the entries that this node fetches for a repair.
     const maxFrameBytes = Math.max(rpc.maxFrameBytes ?? 0, DEFAULTS.maxFrameBytes);
     const { authorize } = security.serverOptions;
+    const own = identity.advertise ?? members.find(({ nodeId }) => nodeId === identity.nodeId);
+    // Other machines cannot have joined a node on a loopback address.
+    const search =
+      settings.search === undefined && isLoopback(own?.host ?? "localhost")
+        ? undefined
+        : afterListening(this.#listening.promise, settings.search);
     const raft = new RaftServer(
       {
         ...identity,
@@ -258,7 +278,11 @@ class NodeHost {
         zone: settings.labels.zone,
         leaderPriority: (id, groupId) => this.#metadata?.leaderPriority(id, groupId) ?? 0,
         stores: directory.peers,
-        cluster: { groupId: CONFIG_GROUP_ID, onAbandoned: (error) => this.#onAbandoned(error) },
+        cluster: {
+          groupId: CONFIG_GROUP_ID,
+          search,
+          onAbandoned: (error) => this.#onAbandoned(error),
+        },
         rpcServer: {
           ...rpc,
           ...security.serverOptions,
@@ -283,6 +307,7 @@ class NodeHost {
     const denials = new DenialLog(loggerFor("audit"));
     addDigestService(raft.rpc.commands, raft);
     this.#settings = settings;
+    this.#directoryDeps = deps;
     this.#storedMembers = new StoredMembers(directory, logger);
     this.#space = new DiskGuard(
       directory.path,
@@ -440,14 +465,15 @@ class NodeHost {
       log,
       snapshots,
       options: node.groupOptions(),
-      // Only on the first start of this node.
-      firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
-      // A new cluster does not wait for initial members that have not started yet.
+      firstLeader: directory.peers.founding.hasVoted ? undefined : firstId,
       assumedLevel: KNOWN_FEATURE_LEVEL,
       rebuildPeers: (error) => (canRebuild(error, storage) ? peers : null),
       onFailed: (error) => {
         this.#isOutdated = error.cause instanceof DiscardedEntryError;
-        onFailed(error);
+        if (isSecondCluster(error)) {
+          this.#reconciler?.stop();
+        }
+        onFailed(withCommands(error));
       },
       onLeading: (term) => leaderTasks.onLeading(term),
       onApplied: () => this.#onApplied(),
@@ -555,6 +581,7 @@ class NodeHost {
     } = this.#settings.identity;
     const action = `cannot listen${listen === undefined ? "" : ` on ${formatAddress(listen)}`}`;
     const port = await startStep(ExitCode.listen, action, () => this.node.raft.listen());
+    this.#listening.resolve();
     this.#storedAcl?.onListening();
     this.#announcer?.onListening();
     return port;
@@ -606,6 +633,9 @@ class NodeHost {
       await client.close();
       await this.#storedMembers.written;
       await directory.close();
+    }
+    if (raft.refusal !== null) {
+      await discardBlank(directory.path, this.#directoryDeps);
     }
   }
 }

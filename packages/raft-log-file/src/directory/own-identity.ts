@@ -1,12 +1,10 @@
 // `DataDirectory.open` counts the start and rewrites the identity before it resolves. If the disk is too full for that, the
 // node starts without reporting a start number to its peers.
 import type { StoreStart } from "@dt/raft";
-import { join } from "node:path";
 import type { FileSystem } from "../fs/file-system.ts";
 import { isOutOfSpace } from "../log-error.ts";
 import { type KeptIdentity, MAX_START_IDS, newStartId, writeIdentity } from "./identity-file.ts";
-import { statusPath } from "./log-directory.ts";
-import { readStatus } from "./status-file.ts";
+import { readVotes } from "./stored-groups.ts";
 
 /** Holds the identity of an open directory and serializes changes to it. */
 export class OwnIdentity {
@@ -76,7 +74,7 @@ export class OwnIdentity {
   }
 
   async #takeHistory(historyId: Buffer): Promise<boolean> {
-    if (await hasPast(this.#fileSystem, this.#directory)) {
+    if ((await readVotes(this.#fileSystem, this.#directory)) === "some") {
       return false;
     }
     await this.#write({ ...this.#current, historyId });
@@ -102,17 +100,4 @@ export class OwnIdentity {
   close(): Promise<void> {
     return this.#changing;
   }
-}
-
-/** Whether any group in this directory has a term above 0. A node that is waiting to be added has none. */
-async function hasPast(fileSystem: FileSystem, directory: string): Promise<boolean> {
-  for (const name of await fileSystem.list(directory)) {
-    if (/^[1-9]\d*$/.test(name)) {
-      const { status } = await readStatus(fileSystem, statusPath(join(directory, name)));
-      if (status.hardState.term > 0) {
-        return true;
-      }
-    }
-  }
-  return false;
 }

@@ -1,6 +1,8 @@
 import type { StoreStart } from "@dt/raft";
+import type { FoundingStore } from "@dt/raft/internal";
 import type { FileSystem } from "../fs/file-system.ts";
 import { STORE_ID_BYTES } from "../format/log-identity.ts";
+import { openClusterFile } from "./cluster-file.ts";
 import { START_ID_BYTES } from "./identity-file.ts";
 import { MemberFile } from "./member-file.ts";
 import type { OwnIdentity } from "./own-identity.ts";
@@ -16,11 +18,19 @@ const STARTS = { name: "peer-starts", magic: "DTRFTPST", valueBytes: 4 + START_I
 export class PeerRegistry {
   /** The store id of this directory, as 32 hexadecimal digits. */
   readonly ownStore: string;
+  /** @internal */
+  readonly founding: FoundingStore;
   readonly #own: OwnIdentity;
   readonly #stores: MemberFile;
   readonly #starts: MemberFile;
 
-  private constructor(own: OwnIdentity, stores: MemberFile, starts: MemberFile) {
+  private constructor(
+    own: OwnIdentity,
+    stores: MemberFile,
+    starts: MemberFile,
+    founding: FoundingStore,
+  ) {
+    this.founding = founding;
     this.ownStore = own.current.storeId.toString("hex");
     this.#own = own;
     this.#stores = stores;
@@ -35,17 +45,13 @@ export class PeerRegistry {
   ): Promise<PeerRegistry> {
     const stores = await MemberFile.open(fileSystem, directory, STORES);
     const starts = await MemberFile.open(fileSystem, directory, STARTS);
-    return new PeerRegistry(own, stores, starts);
+    const founding = await openClusterFile(fileSystem, directory, stores.nodeIds.length > 0);
+    return new PeerRegistry(own, stores, starts, founding);
   }
 
   /** The current start of this node, or null if peers must not compare it. */
   get ownStart(): StoreStart | null {
     return this.#own.start;
-  }
-
-  /** @internal */
-  get createdMs(): number {
-    return this.#own.current.createdMs;
   }
 
   /** The other nodes that this node has ever been connected to. */

@@ -130,14 +130,15 @@ export class StatusFile {
   }
 
   /**
-   * Records the journal id and rewrites both slots. One slot may be torn, and after a failed sync the page
+   * Records the journal id and the first initial voters, and rewrites both slots. One slot may be torn, and after a failed sync the page
    * cache may differ from the disk. If a copy-on-write file system has no space for that, the file is only
    * synced. For a removed group the write must succeed, because it starts the new log.
    */
-  async restore(journalLife = 0): Promise<void> {
-    const { isRemoved } = this.status;
+  async restore(journalLife = 0, voters: readonly number[] | null = null): Promise<void> {
+    const { isRemoved, hardState, initialVoters: stored } = this.status;
+    const initialVoters = isRemoved || hardState.term === 0 ? voters : (stored ?? voters);
     try {
-      await this.change((status) => ({ ...status, journalLife, isRemoved: false }));
+      await this.change((status) => ({ ...status, journalLife, initialVoters, isRemoved: false }));
     } catch (error) {
       if (isRemoved || isOutOfFiles(error) || !isOutOfSpace(error as Error)) {
         throw error;

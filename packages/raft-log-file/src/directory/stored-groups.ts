@@ -29,6 +29,28 @@ export async function storedGroups(fileSystem: FileSystem, path: string): Promis
   return found;
 }
 
+/** Whether any group has a term above 0. A status that cannot be read counts as one. The result is "unknown" if a group has no status. */
+export async function readVotes(
+  fileSystem: FileSystem,
+  path: string,
+): Promise<"some" | "none" | "unknown"> {
+  let votes: "none" | "unknown" = "none";
+  for (const id of await groupDirectories(fileSystem, path)) {
+    try {
+      const { status } = await readStatus(fileSystem, statusPath(join(path, `${id}`)));
+      if (status.hardState.term > 0) {
+        return "some";
+      }
+    } catch (error) {
+      if (errorCodeOf(error) !== "ENOENT") {
+        return "some"; // Opening the log reports the error.
+      }
+      votes = "unknown";
+    }
+  }
+  return votes;
+}
+
 async function hasLog(fileSystem: FileSystem, directory: string): Promise<boolean> {
   try {
     return !(await readStatus(fileSystem, statusPath(directory))).status.isRemoved;

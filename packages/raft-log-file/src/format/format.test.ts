@@ -126,6 +126,7 @@ describe("a status slot", () => {
       removedEnd: { index: 0, term: 0 },
       incarnation: 1,
       isEndLost: false,
+      initialVoters: null,
     },
   };
   const SLOT_BODY = bytes(
@@ -186,6 +187,7 @@ describe("a status slot", () => {
       removedEnd: { index: 0, term: 0 },
       incarnation: 1,
       isEndLost: false,
+      initialVoters: null,
     });
   });
 

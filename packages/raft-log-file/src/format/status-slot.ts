@@ -22,6 +22,11 @@ const INCARNATION_AT = END_AT + 16;
 const LATER_CRC_AT = INCARNATION_AT + 8;
 /** A flag that is encoded like the one at REMOVED_AT. */
 const END_LOST_AT = LATER_CRC_AT + 4;
+/** A crc of the count and the ids that follow it, or 0 if the voters are unknown. */
+const VOTERS_AT = END_LOST_AT + 4;
+const VOTER_IDS_AT = VOTERS_AT + 8;
+/** So many ids fit in the first sector. */
+const MAX_VOTERS = 93;
 
 const FIRST_INCARNATION = 1;
 
@@ -48,6 +53,8 @@ export interface Status {
   readonly incarnation: number;
   /** Duplicates the `damaged` marker, so that the loss of that file does not make the log look complete. */
   readonly isEndLost: boolean;
+  /** See `RaftLog.setInitialVoters`. Null if unknown. */
+  readonly initialVoters: readonly number[] | null;
 }
 
 export const INITIAL_STATUS: Status = {
@@ -60,6 +67,7 @@ export const INITIAL_STATUS: Status = {
   removedEnd: { index: 0, term: 0 },
   incarnation: FIRST_INCARNATION,
   isEndLost: false,
+  initialVoters: null,
 };
 
 export interface StatusSlot {
@@ -94,6 +102,23 @@ export function encodeSlot(slot: StatusSlot, into: Buffer, at: number): void {
     into.writeUInt32BE(crcBefore(into, at, LATER_CRC_AT), at + LATER_CRC_AT);
   }
   into.writeUInt32BE(status.isEndLost ? crcBefore(into, at, END_LOST_AT) : 0, at + END_LOST_AT);
+  const voters = status.initialVoters;
+  if (voters !== null && voters.length <= MAX_VOTERS) {
+    into.writeUInt32BE(voters.length, at + VOTERS_AT + 4);
+    voters.forEach((id, i) => into.writeUInt32BE(id, at + VOTER_IDS_AT + 4 * i));
+    into.writeUInt32BE(votersCrc(into, at, voters.length), at + VOTERS_AT);
+  }
+}
+
+function votersCrc(slot: Buffer, at: number, count: number): number {
+  return crc32(slot, at + VOTERS_AT + 4, at + VOTER_IDS_AT + 4 * count) || 1;
+}
+
+function decodeVoters(slot: Buffer, at: number): number[] | null {
+  const length = slot.readUInt32BE(at + VOTERS_AT + 4);
+  return length <= MAX_VOTERS && slot.readUInt32BE(at + VOTERS_AT) === votersCrc(slot, at, length)
+    ? Array.from({ length }, (_, i) => slot.readUInt32BE(at + VOTER_IDS_AT + 4 * i))
+    : null;
 }
 
 /** The crc of a slot up to `offset`. Never 0. */
@@ -140,6 +165,7 @@ export function decodeSlot(bytes: Buffer, at: number, file: string): StatusSlot 
       },
       incarnation: readUint64(bytes, at + INCARNATION_AT) || FIRST_INCARNATION,
       isEndLost: bytes.readUInt32BE(at + END_LOST_AT) === crcBefore(bytes, at, END_LOST_AT),
+      initialVoters: decodeVoters(bytes, at),
     },
   };
 }

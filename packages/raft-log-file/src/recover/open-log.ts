@@ -58,6 +58,8 @@ export interface LogUse {
   readonly journalLife: number;
   /** The group's incarnation. Undefined accepts the stored one. */
   readonly incarnation?: number | undefined;
+  /** See `RaftLog.setInitialVoters`. */
+  readonly initialVoters?: readonly number[] | null;
   /** The log opens although it has gaps, if none is after this index. */
   readonly skippedIndex?: number;
 }
@@ -71,7 +73,7 @@ export async function openLog(
   directory: string,
   identity: LogIdentity,
   options: ResolvedFileLogOptions,
-  { journalLife, incarnation, skippedIndex = 0 }: LogUse,
+  { journalLife, incarnation, initialVoters = null, skippedIndex = 0 }: LogUse,
 ): Promise<OpenedLog> {
   const path = segmentsPath(directory);
   await ensureDirectory(fileSystem, path);
@@ -107,10 +109,14 @@ export async function openLog(
         ? recovered.segments
         : [await firstSegment(fileSystem, path, identity, options)];
     if (status === null) {
-      const start = { journalLife, ...(incarnation === undefined ? {} : { incarnation }) };
+      const start = {
+        journalLife,
+        initialVoters,
+        ...(incarnation === undefined ? {} : { incarnation }),
+      };
       status = await StatusFile.create(fileSystem, statusPath(directory), identity, start);
     } else {
-      await status.restore(journalLife);
+      await status.restore(journalLife, initialVoters);
     }
     await fileSystem.syncDirectory(directory);
     await fileSystem.syncDirectory(dirname(directory));

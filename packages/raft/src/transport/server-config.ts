@@ -13,6 +13,7 @@ import type { GroupOptions } from "../node/group-options.ts";
 import type { Logger } from "../node/logger.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { StateMachine } from "../node/state-machine.ts";
+import type { ClusterSearch } from "./handshake/founding.ts";
 import type { IsMember } from "./handshake/membership-check.ts";
 import type { StoreRegistry } from "./handshake/store-registry.ts";
 import type { ClusterClock } from "../core/core-state.ts";
@@ -28,8 +29,8 @@ export interface ServedGroup<R> extends GroupHooks {
    */
   readonly incarnation?: number | undefined;
   /**
-   * The initial voters, including this node. Applies only while the log has no configuration. Empty
-   * for a node that waits to be added to the group. Default: the server's `members`.
+   * The initial voters, including this node. Until the first membership change, a log in a `DataDirectory` rejects other
+   * ids than it began with. Empty for a node that waits to be added to the group. Default: the server's `members`.
    */
   readonly members?: readonly Member[] | undefined;
   /**
@@ -67,9 +68,11 @@ export interface ServedGroup<R> extends GroupHooks {
   readonly rebuildPeers?: (error: unknown) => readonly Member[] | null;
   /** Like `RaftServerConfig.uniqueGroupIds`, for this group alone. @internal */
   readonly hasUniqueId?: boolean;
+  /** The caller stores the initial voters itself, and a recovery may change them. @internal */
+  readonly hasStoredMembers?: boolean;
   /** Called before a client's change of the members starts. The result receives the work. @internal */
   readonly onMemberChange?: MemberChangeHook | undefined;
-  /** Called once if the group stops because its log or state machine failed. */
+  /** Called once if the group stops because its log or state machine failed, or with DT_RAFT_CLUSTER_EXISTS. */
   readonly onFailed?: (error: RaftError) => void;
 }
 
@@ -88,8 +91,9 @@ export interface RaftServerConfig {
   /** The id of this node, unique in the cluster. */
   readonly nodeId: NodeId;
   /**
-   * The initial voters of new groups, including this node, with their advertised addresses. A
-   * configuration in a group's log takes precedence. Empty for a node that waits to be added.
+   * The cluster's initial members, including this node, with their advertised addresses. They are the default voters of new
+   * groups. With a `DataDirectory`, a new cluster serves once all of them have started. A configuration in a group's log takes
+   * precedence. Empty for a node that joins later.
    */
   readonly members: readonly Member[];
   /** The listen address. Default: this node's address in `members`. */
@@ -116,7 +120,13 @@ export interface RaftServerConfig {
    * DT_RAFT_ABANDONED, possibly more than once, and must close the server.
    * @internal
    */
-  readonly cluster?: { readonly groupId: number; onAbandoned(error: RaftError): void } | undefined;
+  readonly cluster?:
+    | {
+        readonly groupId: number;
+        readonly search?: ClusterSearch | undefined;
+        onAbandoned(error: RaftError): void;
+      }
+    | undefined;
   /** This node's zone. Clients with the same `zone` prefer it for calls that any member may serve. */
   readonly zone?: string | undefined;
   /**

@@ -28,6 +28,13 @@ import { askWitnesses, finishReleases } from "../witness/witnessing.ts";
 
 export function tickElection(s: CoreState, sinceLastTickMs: number): void {
   tickAskedReads(s);
+  if (s.config.isHeld?.() === true) {
+    // The members are released together, so their timers must differ then. An only voter campaigns at once.
+    if (s.peers.length > 0) {
+      startElectionTimer(s);
+    }
+    return;
+  }
   if (isRecoveryReportDue(s) && mayCampaign(s)) {
     // A pre-vote for the current term starts no election.
     askPeers(s, MessageKind.preVote, s.term);
@@ -81,7 +88,7 @@ export function mayCampaign(s: CoreState): boolean {
     next === undefined || next.index > s.commitIndex || next.index <= s.appliedIndex;
   const isVoter = s.isVoter ? s.removedAtIndex <= active.index : s.isVoterUntilCommit;
   const isWhole = !lacksCommitted(s, s.log.lastIndex, s.log.lastTerm);
-  return isVoter && !s.isStateMissing && isApplied && isWhole;
+  return isVoter && !s.isStateMissing && isApplied && isWhole && s.config.isHeld?.() !== true;
 }
 
 /**

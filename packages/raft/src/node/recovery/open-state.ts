@@ -21,6 +21,7 @@ import type { LostEndLog } from "./lost-end.ts";
 import { asAsync } from "../state-machine.ts";
 import { DurableState } from "../store/durable-state.ts";
 import { recoverStore } from "../store/recover-store.ts";
+import { checkInitialVoters } from "./initial-voters.ts";
 import { rebuildUnopened } from "./rebuild-unopened.ts";
 
 const READ_BYTES = 4 << 20;
@@ -98,6 +99,7 @@ export async function openState<R>(
       const problems = ["stateMachine: store cannot be combined with firstRetainedIndex"];
       throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
     }
+    checkInitialVoters(config, opened, basesOf(catalog, durable));
     const target = targetOf(stateMachine, sessions, durable);
     const start = members.map((member) => member.nodeId);
     const parts = { groupId, log, catalog, target, nodeId, start, logger };
@@ -168,10 +170,11 @@ export async function openLog<R>(
       throw new RaftError({ code: "DT_RAFT_LOG_FAILED", groupId });
     }
     await deps.onRepair?.();
-    // Like a snapshot, the store proves which entries are committed and who the members are.
-    const bases = [...(catalog?.all ?? []), durable?.loaded ?? null]
-      .filter((base) => base !== null)
-      .toSorted((a, b) => b.index - a.index);
+    const bases = basesOf(catalog, durable);
+    // A repair asks the members, so it must not take them from edited options. Unreadable entries may hold a configuration.
+    if (!isDamaged) {
+      checkInitialVoters(config, state, bases);
+    }
     const usable =
       log.skipDamage === undefined ? [] : bases.filter((base) => isIntactAt(state, base));
     const start =
@@ -193,6 +196,13 @@ export async function openLog<R>(
     }
     throw error;
   }
+}
+
+/** Newest first. Like a snapshot, the store proves which entries are committed and who the members are. */
+function basesOf(catalog: SnapshotCatalog | null, durable: DurableState | null): SnapshotMeta[] {
+  return [...(catalog?.all ?? []), durable?.loaded ?? null]
+    .filter((base) => base !== null)
+    .toSorted((a, b) => b.index - a.index);
 }
 
 /** Warns because a new group created under a removed group's id would wait for a leader indefinitely. */

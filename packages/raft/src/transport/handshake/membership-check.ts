@@ -6,6 +6,7 @@ import type { Member } from "../../node/group-config.ts";
 import { type OwnHistory, rejectHistory } from "./history-check.ts";
 import { rejectCopy, rejectStart } from "./start-check.ts";
 import { rejectStore } from "./store-check.ts";
+import type { Founding } from "./founding.ts";
 import type { HistoryFence } from "./history-fence.ts";
 
 /** The role that members announce in the handshake. Only members may send Raft messages. */
@@ -18,6 +19,7 @@ export interface OwnIdentity extends OwnHistory {
   /** Whether an authenticated identity may act as a member. Default: any peer that claims the role. */
   readonly isMember?: IsMember | undefined;
   readonly fence?: HistoryFence | undefined;
+  readonly founding?: Founding | undefined;
 }
 
 export type IsMember = (identity: AuthIdentity) => boolean;
@@ -89,6 +91,10 @@ export function rejectPeer(
       `${kind} "${name}" is not allowed to connect as a member`,
     );
   }
+  const separate = own.founding?.reject(peer, false) ?? null;
+  if (separate !== null || own.founding?.isBeforeFounding(peer) === true) {
+    return separate;
+  }
   // The start of a recovered copy must not be recorded as a start of the original.
   return (
     rejectHistory(own, peer) ??
@@ -103,8 +109,12 @@ export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo)
   if (peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
-      `expected node ${expected} of cluster ${own.clusterId} at this address, but found ${peer.clusterId === "" ? "a server of no cluster, such as a node that waits to join" : `cluster ${peer.clusterId}`}`,
+      `expected node ${expected} of cluster ${own.clusterId} at this address, but found ${peer.clusterId === "" ? "a server of no cluster" : `cluster ${peer.clusterId}`}`,
     );
+  }
+  const separate = own.founding?.reject(peer, true) ?? null;
+  if (separate !== null) {
+    return separate;
   }
   if (peer.nodeId !== expected) {
     return deny(
@@ -112,7 +122,9 @@ export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo)
       `expected node ${expected} at this address, but found node ${peer.nodeId}`,
     );
   }
-  return rejectHistory(own, peer) ?? rejectData(own, peer);
+  return own.founding?.isBeforeFounding(peer) === true
+    ? null
+    : (rejectHistory(own, peer) ?? rejectData(own, peer));
 }
 
 /** Checks the identity of a member's data directory. */

@@ -14,13 +14,18 @@ export function storeCapabilities(stores: StoreRegistry | undefined): string[] {
     : [`${PREFIX}${stores.ownStore}`, ...historyCapabilities(stores), ...startCapabilities(stores)];
 }
 
+/** Returns the id of a member's data directory, or null if it announces none. */
+export function announcedStore({ capabilities }: PeerInfo): string | null {
+  const store = capabilities.find((each) => each.startsWith(PREFIX))?.slice(PREFIX.length) ?? "";
+  return STORE.test(store) ? store : null;
+}
+
 /**
  * Rejects a member whose data directory was replaced or is a copy of this node's. Accepts one that announces no store.
  */
 export function rejectStore(stores: StoreRegistry | undefined, peer: PeerInfo): Rejection | null {
-  const announced = peer.capabilities.find((each) => each.startsWith(PREFIX));
-  const store = announced?.slice(PREFIX.length) ?? "";
-  if (stores === undefined || !STORE.test(store)) {
+  const store = announcedStore(peer);
+  if (stores === undefined || store === null) {
     return null;
   }
   const known = stores.knownStore(peer.nodeId);

@@ -10,6 +10,39 @@ export interface StoreStart {
   readonly ids: readonly string[];
 }
 
+/** The founding of a cluster. Every node stores a copy. @internal */
+export interface ClusterRecord {
+  /** 32 random hexadecimal digits. */
+  readonly id: string;
+  /** Unix milliseconds. */
+  readonly foundedMs: number;
+  /** The store of each initial member. Empty for one without a data directory. */
+  readonly founders: Readonly<Record<NodeId, string>>;
+}
+
+/** A node of an older cluster has dialed this one. @internal */
+export interface StopReason {
+  /** 0 if unknown. */
+  readonly peerId: NodeId;
+}
+
+/** What a data directory knew about its cluster when it was opened. @internal */
+export interface FoundingStore {
+  readonly record: ClusterRecord | null;
+  /** A record exists, but cannot be read. */
+  readonly isCorrupt: boolean;
+  /** Some group has a term above 0. */
+  readonly hasVoted: boolean;
+  /** The node has been connected to another member. */
+  readonly hasPeers: boolean;
+  readonly stop: StopReason | null;
+  /** The path of the file that holds `stop`. */
+  readonly stopFile: string;
+  /** Stores the record durably. */
+  keep(record: ClusterRecord): Promise<void>;
+  keepStop(reason: StopReason): Promise<void>;
+}
+
 /**
  * Records the store (data directory) of each member. A member with a different store has lost its
  * votes and entries, so it must not vote or acknowledge under its old id.
@@ -17,8 +50,8 @@ export interface StoreStart {
 export interface StoreRegistry {
   /** The id of this node's data directory: 32 hexadecimal digits, generated when it was created. */
   readonly ownStore: string;
-  /** When this directory was created, in Unix milliseconds; 0 if unknown. @internal */
-  readonly createdMs?: number;
+  /** @internal */
+  readonly founding?: FoundingStore;
   /** Returns the first store seen for a member, or null if the member is new. */
   knownStore(nodeId: NodeId): string | null;
   /** Records a member's store. Takes effect immediately and is persisted asynchronously. */

@@ -1,0 +1,49 @@
+import { once } from "node:events";
+import { isIP } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { RaftError } from "@dt/raft";
+import type { ClusterSearch } from "@dt/raft/internal";
+
+/** Members dial a lost node twice a second. A node that has listened for this long has heard from those that run. */
+const LISTEN_MS = 1000;
+
+const JOIN =
+  "If the node's volume is not mounted, mount it. If its data is lost, start the node with a new id and without initial members (cluster.join), and run dt cluster replace. To add a node, start it that way and run dt cluster add. After a restore, run dt backup restore for every node";
+const CHANGE =
+  "List the stored ids again. Then add a node with dt cluster add, remove one with dt cluster remove, or run dt cluster recover if most nodes are lost";
+
+/** Delays a founding until the later nodes of an existing cluster have had the time to dial this node. */
+export function afterListening(listening: Promise<void>, search?: ClusterSearch): ClusterSearch {
+  return async (isLast, signal) => {
+    if (isLast) {
+      await Promise.race([listening, once(signal, "abort")]);
+      await sleep(LISTEN_MS, null, { signal });
+    }
+    return (await search?.(isLast, signal)) ?? "none";
+  };
+}
+
+export function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
+}
+
+/** Whether the node has refused to form a second cluster. */
+export function isSecondCluster(error: unknown): error is RaftError {
+  return (
+    error instanceof RaftError &&
+    (error.code === "DT_RAFT_CLUSTER_EXISTS" || error.code === "DT_RAFT_INITIAL_MEMBERS")
+  );
+}
+
+/** Names the commands of a cluster in such an error. Returns any other error unchanged. */
+export function withCommands<T>(error: T): T | RaftError {
+  const fault = error instanceof RaftError ? error.fault : null;
+  switch (fault?.code) {
+    case "DT_RAFT_CLUSTER_EXISTS":
+      return new RaftError({ ...fault, remedy: JOIN });
+    case "DT_RAFT_INITIAL_MEMBERS":
+      return new RaftError({ ...fault, remedy: CHANGE });
+    default:
+      return error;
+  }
+}

@@ -1,0 +1,36 @@
+import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
+import { announcedState } from "../../transport/handshake/cluster-state.ts";
+import { restoredMs } from "../../transport/handshake/history-check.ts";
+
+interface Known {
+  /** Null for a cluster without a random id. */
+  readonly id: string | null;
+  readonly restoredMs: number;
+}
+
+/** Keeps a client on the cluster that it has met first, or on a later restore. Another cluster of that name lacks the client's writes. */
+export class KnownCluster {
+  /** By `clusterId`. */
+  readonly #known = new Map<string, Known>();
+
+  /** Checks a node during the handshake. */
+  reject(peer: PeerInfo): Rejection | null {
+    const state = announcedState(peer);
+    if (state?.kind === "waiting") {
+      const message = `node ${peer.nodeId} has no data, and waits until all initial members (${state.members.join(", ")}) have started`;
+      return { status: Status.notReady, code: "DT_RAFT_NOT_FOUNDED", message };
+    }
+    if (state?.kind !== "founded" && state?.kind !== "unidentified") {
+      return null;
+    }
+    const theirs = { id: state.kind === "founded" ? state.id : null, restoredMs: restoredMs(peer) };
+    const known = this.#known.get(peer.clusterId);
+    if (known === undefined || theirs.restoredMs > known.restoredMs) {
+      this.#known.set(peer.clusterId, theirs);
+    } else if (theirs.id !== known.id) {
+      const message = `node ${peer.nodeId} belongs to another cluster named ${peer.clusterId} than this client has used; if you have created the cluster again, restart the client`;
+      return { status: Status.notReady, code: "DT_RAFT_WRONG_CLUSTER", message };
+    }
+    return null;
+  }
+}
