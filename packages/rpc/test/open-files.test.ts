@@ -4,9 +4,11 @@ import { connect, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { needs } from "@dt/test-kit";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { RpcClient, RpcError } from "../src/index.ts";
+import { limitOfReport, openFilesLimit } from "../src/socket/open-files.ts";
+import { startServer } from "./support/pair.ts";
 
 const LIMIT = 100;
 const CHILD = fileURLToPath(new URL("open-files-child.js", import.meta.url));
@@ -45,6 +47,18 @@ test(
     expect(await next()).toBe("a connection is taken again");
   },
 );
+
+test("without /proc, the limit is read without looking up the names of sockets", async () => {
+  await startServer();
+  const getReport = vi.spyOn(process.report, "getReport");
+  onTestFinished(() => getReport.mockRestore());
+  expect(limitOfReport()).toBe(openFilesLimit());
+  const report = getReport.mock.results[0]?.value as { libuv: object[] };
+  expect(report.libuv).toContainEqual(
+    expect.objectContaining({ localEndpoint: expect.objectContaining({ host: "127.0.0.1" }) }),
+  );
+  expect(process.report).toMatchObject({ excludeNetwork: false });
+});
 
 /**
  * The rejection that a new connection receives. Some connections are dropped while earlier ones are

@@ -58,6 +58,28 @@ describe("TLS", () => {
     expect(await Promise.all(many)).toEqual(Array.from(many, (_, index) => `${index}`));
   });
 
+  test("an error before a server accepts the connection is no TLS error", async () => {
+    const { server, address } = await startServer({ tls: server1 });
+    await server.close();
+    const named = { ...address, host: "db.example" };
+    const addresses = [
+      { address: "::1", family: 6 },
+      { address: "127.0.0.1", family: 4 },
+    ];
+    expect(
+      await rejectionOf(named, CA, { lookup: (_host, _options, done) => done(null, addresses) }),
+    ).toMatchObject({
+      fault: { code: "DT_RPC_CONNECT", errno: "ECONNREFUSED" },
+      cause: expect.any(AggregateError),
+    });
+    const cause = new Error("the registry is down");
+    expect(
+      await rejectionOf(named, CA, {
+        lookup: (_host, _options, done) => setImmediate(done, cause, []),
+      }),
+    ).toMatchObject({ code: "DT_RPC_CONNECT", cause });
+  });
+
   test("verifies the host name or serverName, and supports TLS 1.3 only", async () => {
     const named = await ours.issue("named", { hosts: ["db.example"] });
     const { address } = await startServer({ tls: { ...named, minVersion: "TLSv1.3" } });

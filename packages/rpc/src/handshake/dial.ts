@@ -10,7 +10,7 @@ import { RpcError } from "../errors.ts";
 import { ClientHandshake } from "./client-handshake.ts";
 import { describeAddress, type ResolvedClientOptions } from "../options.ts";
 import { firstLookup, sharedLookup } from "../socket/shared-lookup.ts";
-import { connectError, tlsConnectError, tlsError } from "../socket/socket-error.ts";
+import { connectError, tlsError, tlsHandshakeError } from "../socket/socket-error.ts";
 import type { AsyncOnHandshake } from "./handshake.ts";
 import type { PeerInfo } from "./peer.ts";
 
@@ -99,8 +99,10 @@ export class Dial {
 
   readonly #onError = (error: Error): void => {
     const address = describeAddress(this.#deps.options.address);
-    const isTls = this.#deps.secureContext !== null;
-    this.#error ??= isTls ? tlsConnectError(address, error) : connectError(address, error);
+    // A tunnel is connected from the start.
+    const { tunnel, secureContext } = this.#deps;
+    const isInTls = this.#awaitsTls || (tunnel !== undefined && secureContext !== null);
+    this.#error ??= isInTls ? tlsHandshakeError(address, error) : connectError(address, error);
   };
 
   readonly #onClose = (): void => {

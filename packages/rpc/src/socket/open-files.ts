@@ -25,12 +25,20 @@ function readLimit(): number {
 }
 
 /** The fallback for systems without `/proc`. */
-function limitOfReport(): number {
-  const { userLimits } = process.report.getReport() as {
-    readonly userLimits?: { readonly open_files?: { readonly soft: number | "unlimited" } };
-  };
-  const soft = userLimits?.open_files?.soft;
-  return typeof soft === "number" ? soft : Infinity;
+export function limitOfReport(): number {
+  const report = process.report as typeof process.report & { excludeNetwork: boolean };
+  const { excludeNetwork } = report;
+  // Otherwise the report blocks the process while it looks up the names of both ends of each socket.
+  report.excludeNetwork = true;
+  try {
+    const { userLimits } = report.getReport() as {
+      readonly userLimits?: { readonly open_files?: { readonly soft: number | "unlimited" } };
+    };
+    const soft = userLimits?.open_files?.soft;
+    return typeof soft === "number" ? soft : Infinity;
+  } finally {
+    report.excludeNetwork = excludeNetwork;
+  }
 }
 
 /** How to treat a new connection, given the remaining file descriptors. */

@@ -6,8 +6,11 @@ function errnoOf(error: unknown): string {
   return errorCodeOf(error) || "UNKNOWN";
 }
 
+/** A name with several addresses fails once for each. A refusal says the most, because that address was reached. */
 export function connectError(address: string, error: unknown): RpcError {
-  return new RpcError({ code: "DT_RPC_CONNECT", address, errno: errnoOf(error) }, { cause: error });
+  const refusal: unknown = error instanceof AggregateError ? error.errors.find(isRefused) : null;
+  const errno = errnoOf(refusal ?? error);
+  return new RpcError({ code: "DT_RPC_CONNECT", address, errno }, { cause: error });
 }
 
 export function listenError(address: string, error: unknown): RpcError {
@@ -25,14 +28,13 @@ export function tlsError(address: string, error: unknown): RpcError {
   return new RpcError({ code: "DT_RPC_TLS", address, reason }, { cause: error });
 }
 
-/** Classifies an error while connecting with TLS as a TLS error or a connection error. */
-export function tlsConnectError(address: string, error: Error): RpcError {
-  return isOfSystem(error) ? connectError(address, error) : tlsError(address, error);
-}
-
-/** System errors have a `syscall`, except for a reset during the handshake and those of a custom `lookup`. */
-function isOfSystem(error: Error): boolean {
-  return "syscall" in error || ["ECONNRESET", "ENOTFOUND", "EAI_AGAIN"].includes(errnoOf(error));
+/**
+ * An error after the server accepted the connection, and before the TLS handshake completed. The connection itself can still
+ * fail then. Node reports that with the system call, or as ECONNRESET if the server has closed it.
+ */
+export function tlsHandshakeError(address: string, error: Error): RpcError {
+  const isLost = "syscall" in error || errnoOf(error) === "ECONNRESET";
+  return isLost ? connectError(address, error) : tlsError(address, error);
 }
 
 /** Whether a handshake ended only because the peer closed the connection. */
