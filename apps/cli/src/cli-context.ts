@@ -9,8 +9,6 @@ export class CliContext {
   advice: string | null = null;
   /** The namespace that the command is working on. It replaces the placeholder in a hint. */
   namespace: string | null = null;
-  /** Whether the command has printed secrets without `--reveal`. */
-  hasRevealed = false;
 
   constructor(terminal: Terminal) {
     this.terminal = terminal;

@@ -100,6 +100,14 @@ it("grants, shows and revokes a user's permissions on keys", async () => {
   expect(await run("alice", "kv get app/db/host")).toBe("1");
 });
 
+it("grants all keys only for the prefix /", async () => {
+  expect(await run("root", "auth grant wide write")).toMatch(/^2 .*missing required argument/u);
+  expect(await run("root", "auth grant wide write ")).toMatch(/^2 .*prefix is empty/u);
+  expect(await run("root", "auth role wide")).not.toContain("wide");
+  expect(await run("root", "auth grant wide write /")).toBe("done\n");
+  expect(await run("root", "auth role wide")).toMatch(/^wide +write +\/ +1$/mu);
+});
+
 it("lets a user with one prefix run every command within it", async () => {
   await run("root", "auth grant team write team/a");
   await run("root", "auth user scram:alice --add team");

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { connect, Releases } from "@dt/kv";
+import { connect } from "@dt/kv";
 import { startCluster } from "@dt/server";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -56,27 +56,28 @@ it("stores only the marks of the namespace and its parent", async () => {
 });
 
 it.for(["get pay/prod api.secretKey", "get pay/prod -o json", "export pay/prod"])(
-  "dt config %s gives a script its values, and hides them on a terminal",
+  "dt config %s fails without --reveal, so a program gets neither a secret nor its mask",
   async (line) => {
-    const piped = await config(line);
-    expect(piped.stdout).toContain("hunter4");
-    expect(piped.stderr).toContain("secrets are not masked for a program: api.secretKey");
-    const { stdout, stderr } = await config(line, true);
-    expect(stdout + stderr).toMatch(/--reveal|isMasked/u);
-    expect(stdout + stderr).not.toContain("hunter");
+    for (const isTerminal of [false, true]) {
+      const { code, stdout, stderr } = await config(line, isTerminal);
+      expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
+      expect(stderr).toContain("--reveal");
+      expect(stderr).not.toContain("hunter");
+    }
+    expect((await config(`${line} --reveal`)).stdout).toContain("hunter4");
   },
 );
 
-it("gives a script a value that only the parent namespace marks, as 0.3.0 did", async () => {
+it("prints a part of a release that has no secrets", async () => {
+  expect((await config("get pay port")).stdout).toBe("80");
+  expect((await config("get pay port -o json")).code).toBe(0);
+});
+
+it("withholds a value that only the parent namespace marks", async () => {
   await config("secret shop token");
   await config("draft shop/web token=hunter8");
   expect((await config("publish shop/web --yes")).stdout).not.toContain("hunter");
-  expect(await config("export shop/web --format env")).toMatchObject({
-    code: 0,
-    stdout: "TOKEN=hunter8\n",
-    stderr: expect.stringContaining("not masked for a program: token"),
-  });
-  expect((await config("export shop/web", true)).code).toBe(2);
+  expect(await config("export shop/web --format env")).toMatchObject({ code: 2, stdout: "" });
 });
 
 it("serves applications the real values", async () => {
@@ -90,39 +91,22 @@ it("reads a namespace although the related ones are not namespaces", async () =>
   expect((await config("draft odd/web port=1")).stdout).toBe("+ port: 1\n");
 });
 
-it("masks an inherited secret after promotions, and withholds it from a script only once it is marked", async () => {
+it("withholds a secret after promotions", async () => {
   await config("secret lab queue");
   await config("draft lab/web queue/name=hunter9");
   await config("publish lab/web");
   await config("promote lab/web qa/web");
   await config("promote qa/web live/web");
-  await config("secret live/web other");
   expect((await config("get live/web")).stdout).toBe("queue/name: ******\n");
-  expect((await config("export live/web --format env")).stdout).toBe("QUEUE_NAME=hunter9\n");
-  await config("promote qa/web test/web");
-  await config("secret test queue");
-  expect((await config("export test/web")).code).toBe(2);
-  await config("secret qa/web queue");
-  expect((await config("export qa/web")).code).toBe(2);
-  await config("draft qa/web port=1");
-  await config("publish qa/web");
-  await config("promote qa/web live/web");
-  expect((await config("export live/web")).code).toBe(2);
+  expect(await config("export live/web")).toMatchObject({ code: 2, stdout: "" });
 });
 
-it("withholds an inherited secret once the console or a program has marked it", async () => {
-  await config("secret origin a b");
-  await config("draft origin/web a=hunter1 b=hunter2");
-  await config("publish origin/web");
-  await config("promote origin/web copy");
-  const leaked = async () => (await config("get copy -o json")).stdout.match(/hunter\d/gu);
-  const body = JSON.stringify({ action: "edit", edits: [], secrets: ["a"] });
-  expect((await fetch(`${origin}/console/config/copy`, { method: "POST", body })).status).toBe(200);
+it("withholds a secret that 0.6.0 has stored as inherited", async () => {
+  await config("draft copy a=hunter1");
+  await config("publish copy");
   await using kv = await connect(cluster.endpoints, { timeoutMs: 60_000 });
-  const releases = new Releases(kv, "copy");
-  await releases.setPolicy(await releases.state(), { schema: null });
-  expect(await leaked()).toEqual(["hunter2"]);
-  const seen = await releases.state();
-  await releases.setPolicy(seen, { ...seen.policy, secrets: ["a", "b"] });
-  expect(await leaked()).toBeNull();
+  const policy = { secrets: ["a"], inherited: ["a"], schema: null };
+  await kv.put("config/copy/releases/policy", JSON.stringify(policy));
+  expect((await config("get copy")).stdout).toBe("a: ******\n");
+  expect(await config("get copy a")).toMatchObject({ code: 2, stdout: "" });
 });

@@ -129,14 +129,15 @@ describe("import and export", () => {
     expect((await dt(["kv", "get", "mixed/c"])).stdout).toBe("2");
   });
 
-  it("preserve the permissions of an overwritten file", async () => {
+  it("create a private file, and preserve the permissions of an overwritten one", async () => {
     await dt(["kv", "put", "again/a", "1"]);
     const argv = ["kv", "export", "again", "--prefix", "again"];
     await dt(argv);
     const file = join(directory, "again", "tree.yaml");
-    chmodSync(file, 0o600);
-    expect(await dt(argv)).toMatchObject({ code: CliExit.ok, stderr: "" });
     expect(statSync(file).mode & 0o777).toBe(0o600);
+    chmodSync(file, 0o640);
+    expect(await dt(argv)).toMatchObject({ code: CliExit.ok, stderr: "" });
+    expect(statSync(file).mode & 0o777).toBe(0o640);
   });
 
   it("reject a tree that cannot be represented as a document", async () => {

@@ -421,7 +421,7 @@ test("the etcd store is browsed, watched and edited, and its history limits are 
   await button("Save").click();
   await expect.poll(() => etcd.get("/shop/é").string(), SOON).toBe("one");
 
-  await acl.grant("shop", "write", "", groupId);
+  await acl.grant("shop", "write", "/", groupId);
   await page.getByRole("link", { name: "All keys" }).click();
   await page.getByText("History retention").click();
   await page.getByLabel("Seconds").fill("77");

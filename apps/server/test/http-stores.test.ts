@@ -33,7 +33,7 @@ test("the HTTP API serves the etcd store under that store's permissions", async 
     store,
   ]);
   await node.acl.grant("dev", "write", "app", store?.groupId);
-  await node.acl.grant("dev", "write", "");
+  await node.acl.grant("dev", "write", "/");
   await node.acl.assign("scram:alice", ["dev"]);
 
   // Each listed key leads back to its own entry, even if it is not UTF-8.

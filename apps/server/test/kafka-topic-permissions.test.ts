@@ -106,7 +106,7 @@ test("the create permission covers the internal topics of a Streams application,
   const node = await startWithTopics("words");
   await node.acl.grant("app", "create", "count-", "topics");
   await node.acl.assign("scram:alice", ["app"]);
-  await node.acl.grant("keeper", "admin", "", "topics");
+  await node.acl.grant("keeper", "admin", "/", "topics");
   await node.acl.assign("scram:bob", ["keeper"]);
   const alice = await connected(clientOf(node, "alice").admin());
   const bob = await connected(clientOf(node, "bob").admin());

@@ -6,7 +6,7 @@ import {
   type AclRules,
 } from "@dt/cluster";
 import { ReleaseKeys } from "@dt/kv/internal";
-import { Argument, Option, type Command } from "commander";
+import { Argument, InvalidArgumentError, Option, type Command } from "commander";
 import { errorCodeOf } from "@dt/codec/internal";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
@@ -80,11 +80,11 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     )
     .addArgument(ROLE)
     .addArgument(PERMISSION)
-    .addArgument(PREFIX)
+    .argument("<prefix>", "a key and everything below it; / for all keys or topics", grantedPrefix)
     .addOption(NAMESPACE)
     .action((role: string, right: Permission, prefix: string, options: SpaceOptions) =>
       changeEach(context, prefix, options, (acl, key) =>
-        acl.grant(role, right, key, spaceOf(options)),
+        acl.grant(role, right, key || "/", spaceOf(options)),
       ),
     );
   spaceCommand(auth, "revoke")
@@ -117,6 +117,14 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .action((right: Permission, key: string, options: SpaceOptions & { readonly as?: string }) =>
       canI(context, right, key, options),
     );
+}
+
+/** An unset shell variable must not grant everything. */
+function grantedPrefix(text: string): string {
+  if (text === "") {
+    throw new InvalidArgumentError("The prefix is empty. Write / for all keys or topics.");
+  }
+  return text;
 }
 
 /** Changes the permission on a prefix, or on each key of a namespace. */

@@ -62,7 +62,7 @@ export class ClusterRoles implements EtcdRoles {
 
   async grant(role: string, right: "read" | "write", prefix: string): Promise<void> {
     await this.#acl()
-      .grant(role, right, prefix, await this.#groupId())
+      .grant(role, right, prefix || "/", await this.#groupId())
       .catch(toEtcdError);
   }
 

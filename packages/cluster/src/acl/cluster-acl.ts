@@ -60,13 +60,20 @@ export class ClusterAcl {
     return this.#change({ turn: { isOn } });
   }
 
-  /** Grants a role a permission on a key and everything below it. Replaces the role's permission on the same key. */
-  grant(
+  /**
+   * Grants a role a permission on a key and everything below it, or with `/` on all keys. Replaces the role's permission on
+   * the same key. Rejects an empty prefix with DT_SERVER_RIGHTS_INVALID.
+   */
+  async grant(
     role: string,
     right: Permission,
     prefix: string,
     of: Space = CONFIG_GROUP_ID,
   ): Promise<number> {
+    if (!prefix) {
+      const reason = 'the prefix is empty; pass "/" for all keys or topics';
+      throw new ServerError({ code: "DT_SERVER_RIGHTS_INVALID", reason });
+    }
     return this.#changeRole({ name: role, grant: { right, prefix, ...requestOf(of) } });
   }
 

@@ -52,7 +52,7 @@ import {
   type RollingAssignment,
   type RollingOptions,
 } from "./rollouts/rollout.ts";
-import { ownSecrets, secretsOf } from "./values/secrets.ts";
+import { secretsOf } from "./values/secrets.ts";
 import { isReordered, type StoredValues } from "./values/stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
@@ -75,8 +75,8 @@ export interface PendingRelease extends PendingChange {
   readonly change: ReleaseChange;
 }
 
-/** What `dt config` records about the source of a release's values and secret keys. */
-export type Origin = Pick<Release, "mergedProfiles" | "files"> & Pick<Policy, "inherited">;
+/** What `dt config` records about the source of a release's values. */
+export type Origin = Pick<Release, "mergedProfiles" | "files">;
 
 type ValuesOf = (release: number) => Promise<StoredValues>;
 
@@ -150,13 +150,8 @@ export class Releases {
   /**
    * Replaces the given fields of the policy. Rejects with DT_KV_RELEASE_INVALID if a new schema is invalid, or if an
    * assigned release violates it. New secret keys are also marked in the namespaces directly below this one.
-   * All given `secrets` are withheld from scripts, unless `inherited` lists them. `change.inherited` is ignored.
    */
-  async setPolicy(
-    seen: ReleaseState,
-    change: Partial<Policy>,
-    inherited?: readonly string[],
-  ): Promise<void> {
+  async setPolicy(seen: ReleaseState, change: Partial<Policy>): Promise<void> {
     const { secrets = seen.policy.secrets, schema = seen.policy.schema } = change;
     if (!Array.isArray(secrets) || !(schema === null || isRecord(schema))) {
       throw malformed("secrets must be an array of keys, and schema must be an object or null");
@@ -167,10 +162,9 @@ export class Releases {
       const assigned = seen.current ?? UNASSIGNED;
       rejectViolations(await this.#violations(schema, UNASSIGNED, assigned, this.#reader(seen)));
     }
-    const own = ownSecrets(change.secrets === undefined ? seen.policy : { secrets, inherited });
-    await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, own, schema)]);
-    if (own.some((key) => !ownSecrets(seen.policy).includes(key))) {
-      await markInProfiles(this.#kv, this.#keys, own.map(checkedKey));
+    await this.#commit(seen, ["current", "policy"], [this.#putPolicy(seen, secrets, schema)]);
+    if (secrets.some((key) => !seen.policy.secrets.includes(key))) {
+      await markInProfiles(this.#kv, this.#keys, secrets.map(checkedKey));
     }
   }
 
@@ -376,7 +370,7 @@ export class Releases {
     rejectViolations(await this.#violations(schema, seen.current, assignment, valuesOf));
     const { author, comment, timeMs } = change;
     const { mergedProfiles } = given === undefined ? (seen.base ?? { mergedProfiles: [] }) : origin;
-    const { files = seen.base?.files, inherited } = origin;
+    const { files = seen.base?.files } = origin;
     const read = { ...(mergedProfiles && { mergedProfiles }), ...(files && { files }) };
     const release = makeRelease({ release: number, values, author, comment, timeMs, ...read });
     const writes: TxnOperation[] = [
@@ -386,11 +380,9 @@ export class Releases {
     if (preconditions.includes("draft")) {
       writes.push({ op: "delete", key: this.#keys.draft });
     }
-    const own = ownSecrets(seen.policy);
-    const added = note.secrets?.filter((key) => !own.includes(key)) ?? [];
-    const marked = ownSecrets({ secrets: added, inherited });
-    if (marked.length > 0 || added.some((key) => !secrets.includes(key))) {
-      writes.push(this.#putPolicy(seen, [...secrets, ...added], [...own, ...marked], schema));
+    const added = note.secrets?.filter((key) => !secrets.includes(key)) ?? [];
+    if (added.length > 0) {
+      writes.push(this.#putPolicy(seen, [...secrets, ...added], schema));
     }
     const old = number - KEPT_RELEASES;
     if (old > 0 && old !== change.release && !change.rules.some((rule) => rule.release === old)) {
@@ -435,13 +427,10 @@ export class Releases {
   #putPolicy(
     { policy }: ReleaseState,
     keys: readonly string[],
-    own: readonly string[],
     schema: object | null,
   ): TxnOperation {
     const secrets = [...new Set(keys.map(checkedKey))].toSorted();
-    const others = secrets.filter((key) => !own.includes(key) && !own.includes(`/${key}`));
-    const inherited = others.length === 0 ? undefined : others;
-    const value = toRecord({ ...policy, secrets, inherited, schema });
+    const value = toRecord({ ...policy, secrets, schema });
     return { op: "put", key: this.#keys.policy, value };
   }
 

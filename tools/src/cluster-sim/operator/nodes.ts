@@ -23,8 +23,8 @@ export async function install(cluster: Cluster, random: SimRandom): Promise<void
     await addNode(cluster, true);
   }
   const grants = [
-    "grant app write",
-    'grant app write "" --topic',
+    "grant app write /",
+    "grant app write / --topic",
     "user scram:app --add app",
     "enable",
   ];

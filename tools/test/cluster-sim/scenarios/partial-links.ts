@@ -55,7 +55,7 @@ export const SCENARIOS: Scenarios = {
   async "a node that misses a change of permissions transfers its leadership"(world) {
     const cluster = await startCluster(world, { isSecured: true });
     const [leader, follower] = await addPair(cluster);
-    await cluster.complete("auth grant app write --group 2");
+    await cluster.complete("auth grant app write / --group 2");
     cutFromConfigLeader(cluster, leader);
     await world.sleep(10_000);
     await put(cluster);
@@ -76,7 +76,7 @@ export const SCENARIOS: Scenarios = {
     cutFromConfigLeader(cluster, leader);
     // The delay limits the rate of the client's retries.
     world.network.impair(() => true, { delayMs: 20 });
-    await cluster.complete("auth grant app write --group 2");
+    await cluster.complete("auth grant app write / --group 2");
     await world.sleep(10_000);
     await assert.rejects(put(cluster), { code: /^DT_RAFT_(NO_LEADER|OUTCOME_UNKNOWN)$/u });
     assert.equal(groupsOn(cluster.machines)[1]?.leader?.term, term);

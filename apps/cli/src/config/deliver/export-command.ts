@@ -68,7 +68,7 @@ export async function exportRelease(
   if (file !== null) {
     await file.write(loaded);
     noteWritten(terminal, loaded, options);
-  } else if (!options.reveal && hiddenKeys(context, printed, states, true).size > 0) {
+  } else if (!options.reveal && hiddenKeys(terminal, printed, states).size > 0) {
     throw usageError("the release has secret values: pass --out FILE, or --reveal to print them");
   } else {
     await print(terminal.stdout, await contentOf(loaded, options));

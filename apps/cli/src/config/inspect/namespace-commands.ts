@@ -92,10 +92,9 @@ export async function showValues(
   );
   const selected = new Map([...values].filter(([name]) => key === "" || isWithin(name, key)));
   const single = values.get(key);
-  const isForProgram = options.output === "json" || single instanceof Buffer;
   const hidden = options.reveal
     ? new Set<string>()
-    : hiddenKeys(context, [...selected.keys()], [seen], isForProgram);
+    : hiddenKeys(terminal, [...selected.keys()], [seen]);
   const shown = [...maskValues(selected, hidden)];
   if (key !== "" && shown.length === 0) {
     throw new CliError({
@@ -104,18 +103,18 @@ export async function showValues(
       kind: "setting",
     });
   }
+  if (hidden.size > 0 && (options.output === "json" || single instanceof Buffer)) {
+    // A program would take the mask for the value.
+    const what =
+      hidden.size === 1
+        ? "is secret: pass --reveal to print it"
+        : "are secret: pass --reveal to print them";
+    throw usageError(`${listNames([...hidden])} ${what}`);
+  }
   if (options.output === "json") {
-    const entries = shown.map(([name, value]) => ({
-      key: name,
-      ...valueJson(value),
-      ...(hidden.has(name) && { isMasked: true }),
-    }));
+    const entries = shown.map(([name, value]) => ({ key: name, ...valueJson(value) }));
     await print(terminal.stdout, formatJson({ release, values: entries }));
   } else if (single instanceof Buffer) {
-    if (hidden.has(key)) {
-      // A script would take the mask for the value.
-      throw usageError(`${printable(key)} is secret: pass --reveal to print it`);
-    }
     await print(
       terminal.stdout,
       terminal.stdout.isTTY === true ? `${single.toString()}\n` : single,

@@ -36,9 +36,8 @@ export async function changeSecrets(
     secrets = options.remove
       ? secrets.filter((key) => !keys.includes(key))
       : [...new Set([...secrets, ...keys])].toSorted();
-    const stillInherited = seen.policy.inherited?.filter((key) => !keys.includes(key));
     await changeReleases(context, namespace, options, (releases) =>
-      releases.setPolicy(seen, { secrets }, stillInherited),
+      releases.setPolicy(seen, { secrets }),
     );
   }
   const inherited = options.remove

@@ -1,4 +1,4 @@
-import { ownSecrets, secretsOf } from "@dt/kv/internal";
+import { secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { usageError } from "../../cli-error.ts";
 import { trimKey } from "../../kv/trim-key.ts";
@@ -46,9 +46,8 @@ export async function promoteRelease(
     const { policy, relatedSecrets = [] } = source.seen;
     const masked = secretsOf(target);
     const unmasked = relatedSecrets.filter((key) => !masked.includes(key));
-    const [secrets, marked] = [[...policy.secrets, ...unmasked], ownSecrets(policy)];
-    const inherited = secrets.filter((key) => !marked.includes(key));
+    const secrets = [...policy.secrets, ...unmasked];
     const { mergedProfiles, files } = source;
-    return { values, secrets, mergedProfiles, files, inherited };
+    return { values, secrets, mergedProfiles, files };
   });
 }

@@ -1,4 +1,4 @@
-import { chmod, mkdir, rename, stat, writeFile } from "node:fs/promises";
+import { chmod, mkdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { KvClient, KvNode } from "@dt/kv";
 import { leafOf } from "@dt/kv/internal";
@@ -70,9 +70,7 @@ export async function exportTree(
     await print(terminal.stdout, text);
     return;
   }
-  // Releases may contain secrets.
-  const mode = /^(?:$|config(?:$|\/))/u.test(prefix) ? 0o600 : 0o666;
-  const file = await save(resolve(terminal.cwd, directory), `tree.${format}`, text, mode);
+  const file = await save(resolve(terminal.cwd, directory), `tree.${format}`, text);
   const leaves = countLeaves(tree);
   const result = isJson ? formatJson({ file, leaves }) : `${leaves} leaves written to ${file}\n`;
   await print(terminal.stdout, result);
@@ -148,18 +146,19 @@ async function listAll(
   return { nodes, isOneRevision: revisions.size <= 1 };
 }
 
-/** Writes the file atomically, and keeps the permissions of the file that it replaces. */
-async function save(directory: string, name: string, text: string, mode: number): Promise<string> {
+/** Writes the file atomically. Any value may be a secret, so a new file is private. A replaced file keeps its permissions. */
+async function save(directory: string, name: string, text: string): Promise<string> {
   const file = join(directory, name);
   const temporary = `${file}.tmp`;
   try {
     await mkdir(directory, { recursive: true });
     const before = await stat(file).catch(() => null);
+    // A file from an interrupted export would keep its own permissions.
+    await rm(temporary, { force: true });
+    await writeFile(temporary, text, { mode: 0o600, flag: "wx" });
     if (before !== null) {
-      await writeFile(temporary, "");
       await chmod(temporary, before.mode);
     }
-    await writeFile(temporary, text, { mode });
     await rename(temporary, file);
   } catch (error) {
     throw fileError(file, error);

@@ -110,8 +110,6 @@ export interface InstanceReport extends Instance {
 export interface Policy {
   /** The keys whose values are masked, including everything below them. */
   readonly secrets: readonly string[];
-  /** Those of `secrets` that `dt config promote` took from a namespace related to its source. A script still gets their values. */
-  readonly inherited?: readonly string[] | undefined;
   /**
    * The JSON Schema that a release must satisfy, or null.
    *
@@ -176,7 +174,6 @@ const INSTANCE: Shape<InstanceReport> = {
 };
 const POLICY: Shape<Policy> = {
   secrets: isTexts,
-  inherited: optional(isTexts),
   schema: (value) => value === null || isRecord(value),
 };
 const RELEASE: Shape<ReleaseJson> = {

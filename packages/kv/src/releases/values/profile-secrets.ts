@@ -74,12 +74,10 @@ async function mark(kv: KvClient, keys: ReleaseKeys, added: readonly string[]): 
     const node = await kv.get(keys.policy);
     const policy = readPolicy(keys.policy, node);
     const secrets = [...new Set([...policy.secrets, ...added])].toSorted();
-    const inherited = policy.inherited?.filter((key) => !added.includes(key));
     const expected = { revision: node?.modRevision ?? 0 };
     if (
-      (secrets.length === policy.secrets.length &&
-        inherited?.length === policy.inherited?.length) ||
-      (await kv.cas(keys.policy, expected, toRecord({ ...policy, secrets, inherited }))).isSwapped
+      secrets.length === policy.secrets.length ||
+      (await kv.cas(keys.policy, expected, toRecord({ ...policy, secrets }))).isSwapped
     ) {
       return;
     }

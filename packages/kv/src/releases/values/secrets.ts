@@ -1,5 +1,4 @@
 import { nameOf } from "../../document/key-segment.ts";
-import type { Policy } from "../records/release-records.ts";
 import type { ReleaseState } from "../records/release-state.ts";
 import type { StoredValues, ValueChange } from "./stored-values.ts";
 
@@ -9,11 +8,6 @@ export const MASK = "******";
 /** Returns the keys whose values commands and pages must mask. */
 export function secretsOf({ policy, relatedSecrets = [] }: ReleaseState): readonly string[] {
   return [...policy.secrets, ...relatedSecrets];
-}
-
-/** Returns the secret keys that are not inherited. */
-export function ownSecrets({ secrets = [], inherited = [] }: Partial<Policy>): string[] {
-  return secrets.filter((key) => !inherited.includes(key));
 }
 
 const foldedSecrets = new WeakMap<readonly string[], ReadonlySet<string>>();

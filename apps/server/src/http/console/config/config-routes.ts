@@ -188,8 +188,7 @@ export class ConfigRoutes {
         // This comes first, so that no other page shows the value in between.
         const state = await releases.state();
         const secrets = [...state.policy.secrets, ...action.secrets];
-        const inherited = state.policy.inherited?.filter((key) => !action.secrets.includes(key));
-        await releases.setPolicy(state, { secrets }, inherited);
+        await releases.setPolicy(state, { secrets });
       }
       await releases.edit(action.edits, author);
       return;
