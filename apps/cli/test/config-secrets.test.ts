@@ -105,7 +105,7 @@ it("withholds a secret that 0.6.0 has stored as inherited", async () => {
   await config("draft copy a=hunter1");
   await config("publish copy");
   await using kv = await connect(cluster.endpoints, { timeoutMs: 60_000 });
-  const policy = { secrets: ["a"], inherited: ["a"], schema: null };
+  const policy = { format: 1, secrets: ["a"], inherited: ["a"], schema: null };
   await kv.put("config/copy/releases/policy", JSON.stringify(policy));
   expect((await config("get copy")).stdout).toBe("a: ******\n");
   expect(await config("get copy a")).toMatchObject({ code: 2, stdout: "" });

@@ -149,9 +149,9 @@ it("warns a login that cannot read the marks of application, and audits the secr
   }
   const audit = () => run("root", "audit --action reveal --target team/pay");
   expect(await audit()).not.toContain("team/pay");
-  expect(await run("ci", "config export team/pay")).toContain("hunter2");
+  expect(await run("ci", "config export team/pay --reveal")).toContain("hunter2");
   await expect.poll(audit).toMatch(/token:ci +reveal/u);
-  expect(await run("root", "config get team/pay password")).toBe("hunter2");
+  expect(await run("root", "config get team/pay password --reveal")).toBe("hunter2");
   await expect.poll(audit).toMatch(/scram:root +reveal/u);
   expect(await run("ci", "config get team/pay --release 9")).toContain(
     "dt config history team/pay",

@@ -228,7 +228,8 @@ it("masks secret values in all output until they are revealed", async () => {
     for (const format of ["table", "json"]) {
       const { stdout, stderr } = await config(...line.split(" "), "-o", format);
       expect(`${line}: ${stdout}${stderr}`).not.toContain("hunter");
-      expect(stdout).not.toBe("");
+      // A program would take a mask for the value.
+      expect(stdout === "").toBe(line.startsWith("get") && format === "json");
     }
   }
   expect(await out("get", "vault")).toBe("db/password: ******\ndb2: open\nport: ******\n");
