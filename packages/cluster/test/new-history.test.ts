@@ -133,10 +133,11 @@ test("abandoned nodes lose their clients, and stop for good when they reach any 
 });
 
 test.for(["recovery", "repair"])(
-  "after a %s, a client follows a cluster that is created again",
+  "after a %s, a client rejects a cluster that is created again",
   async (kind) => {
     const site = await Site.start(1);
-    const tree = site.tree();
+    const client = site.client();
+    const tree = site.tree(1, client);
     await tree.put("key", "1");
     await site.stop();
     await (kind === "recovery" ? site.recover([1]) : dropCorruptEntries(site.dataDir(1), [1]));
@@ -147,7 +148,8 @@ test.for(["recovery", "repair"])(
     await site.start(1);
     await site.stop();
     await site.start(1);
-    expect(await tree.get("key")).toBeNull();
+    expect(await site.tree().get("key")).toBeNull();
+    await expect(client.connectTo(client.endpoints()[0]!)).rejects.toThrow("DT_RAFT_WRONG_CLUSTER");
   },
 );
 

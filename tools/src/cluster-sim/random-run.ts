@@ -21,10 +21,14 @@ const EPISODES = 3;
 const DAMAGES = { corruption: false, "bad-sector": true };
 
 const LAYOUTS = { pods: { nodes: 5, hasPods: true, observers: 0 }, secured: { isSecured: true } };
+const FIXED_IDS = { hasPods: false, nodes: 3, observers: 0 };
 /** What the first procedure needs of the layout. */
 const NEEDS: Record<string, Partial<Layout>> = {
   zones: { zones: 3 },
-  replace: { hasPods: false, nodes: 3, observers: 0 },
+  replace: FIXED_IDS,
+  "edited-members": { hasPods: false },
+  "unmounted-volume": FIXED_IDS,
+  "restored-node": FIXED_IDS,
 };
 const NAMES = [FAULTS, AIMED_FAULTS, DAMAGES, PROCEDURES, WORKLOADS].flatMap((table) =>
   Object.keys(table),

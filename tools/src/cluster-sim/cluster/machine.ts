@@ -54,6 +54,8 @@ export class Machine extends Host {
   nodeId = 0;
   /** Until this time, a fault or a recovery gives the server a reason to exit. */
   mayExitUntilMs = -1;
+  /** An operator's mistake gives the server a reason to reject its data directory. */
+  mayRefuse = false;
   /** Resolves with the exit code. */
   program: () => Promise<number> = () => runServer(["--config", CONFIG_FILE], DEPS);
   readonly #onLog: (machine: Machine) => void;
@@ -137,7 +139,7 @@ export class Machine extends Host {
     void process.exited.then((code) => {
       if (code !== ExitCode.ok && code !== KILLED) {
         this.world.log(`${this.name} exits with ${code}`);
-        if (!this.mayExit) {
+        if (!this.mayExit && !(this.mayRefuse && code === ExitCode.dataDirectory)) {
           this.world.abort(new Violation("exit", `${this.name} exited with ${code}: ${lastError}`));
         }
       }

@@ -9,6 +9,7 @@ import type { Machine } from "../cluster/machine.ts";
 import { sample } from "../cluster/sample.ts";
 import { restoreBackup, saveBackup } from "./backup.ts";
 import { drawReplicas, recreateTopic, recreateTree, resize } from "./groups.ts";
+import { editMembers, forgetVolumes, mistypeCommands, restoreOneNode } from "./mistakes.ts";
 import { addNode, balance, raiseLevel, removeNode, replaceNode, restartNode } from "./nodes.ts";
 import { loseMachines, recover } from "./recovery.ts";
 
@@ -112,6 +113,29 @@ export const PROCEDURES = {
     const disaster = await loseMachines(cluster, lost, isolatedMs, lagging);
     return () => recover(cluster, disaster, random);
   },
+  "edited-members": (cluster, random) =>
+    !cluster.layout.hasPods &&
+    (() => editMembers(cluster, random.pick(cluster.machines), random.chance(0.5))),
+  async "unmounted-volume"(cluster, random) {
+    const { machines, initialMembers, layout } = cluster;
+    if (layout.hasPods || machines.length === 1) {
+      return false;
+    }
+    const empty = sample(random, machines, random.int(1, machines.length - 1));
+    if (!initialMembers.every((each) => empty.includes(each))) {
+      const late = machines.filter((each) => !empty.includes(each) && random.chance(0.5));
+      return () => forgetVolumes(cluster, empty, late);
+    }
+    // Only the later nodes know that the cluster exists, so no fault may hide them.
+    await cluster.untilHealed();
+    await settle(cluster);
+    await forgetVolumes(cluster, empty, []);
+    return () => settle(cluster);
+  },
+  "restored-node": (cluster) =>
+    !cluster.layout.hasPods && cluster.machines.length > 1 && (() => restoreOneNode(cluster)),
+  "wrong-argument": (cluster, random) =>
+    cluster.machines.length > 1 && (() => mistypeCommands(cluster, random)),
 } satisfies Record<string, Procedure>;
 
 // Only the patch `NEXT_LEVEL` adds a level to which a cluster can rise.

@@ -1,5 +1,5 @@
 import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
-import { announcedState } from "../../transport/handshake/cluster-state.ts";
+import { announcedState, isRestoredAlone } from "../../transport/handshake/cluster-state.ts";
 import { restoredMs } from "../../transport/handshake/history-check.ts";
 
 interface Known {
@@ -25,6 +25,11 @@ export class KnownCluster {
     }
     const theirs = { id: state.kind === "founded" ? state.id : null, restoredMs: restoredMs(peer) };
     const known = this.#known.get(peer.clusterId);
+    if (isRestoredAlone(peer)) {
+      const message = `node ${peer.nodeId} was restored from a backup, and waits for the other nodes of that restore`;
+      const isOther = known !== undefined && known.restoredMs !== theirs.restoredMs;
+      return isOther ? { status: Status.notReady, code: "DT_RAFT_NOT_FOUNDED", message } : null;
+    }
     if (known === undefined || theirs.restoredMs > known.restoredMs) {
       this.#known.set(peer.clusterId, theirs);
     } else if (theirs.id !== known.id) {

@@ -1,4 +1,5 @@
 import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
+import { isRestoredAlone } from "../../transport/handshake/cluster-state.ts";
 import { restoredMs } from "../../transport/handshake/history-check.ts";
 import { announcedStartMs, wrongHistory } from "../../transport/handshake/history-fence.ts";
 
@@ -39,7 +40,7 @@ export class NewestHistory {
       const message = `node ${peer.nodeId} belongs to a later history than this node`;
       return { status: Status.notReady, code: "DT_RAFT_WRONG_HISTORY", message };
     }
-    if (theirs !== newest) {
+    if (theirs !== newest && !isRestoredAlone(peer)) {
       this.#startMs.set(peer.clusterId, theirs);
       this.#client.reconnect();
       this.#client.forgetTerms();

@@ -19,7 +19,11 @@ export type ClusterState =
   /** A node without data that waits to be added. */
   | { readonly kind: "joining" }
   /** The node has data but no cluster id: its cluster was restored from a backup, or founded by 0.6.0 or earlier. */
-  | { readonly kind: "unidentified" }
+  | {
+      readonly kind: "unidentified";
+      /** The node was restored, and has met no other node of that restore. It may be the only one that was. */
+      readonly isAlone?: boolean;
+    }
   | ({ readonly kind: "founded" } & ClusterRecord);
 
 /** The member that a connecting node expects at this address. */
@@ -54,6 +58,12 @@ export function announcedState({ capabilities }: PeerInfo): ClusterState | null 
     default:
       return null;
   }
+}
+
+/** A client must not follow such a node, because its own cluster may still run. */
+export function isRestoredAlone(peer: PeerInfo): boolean {
+  const state = announcedState(peer);
+  return state?.kind === "unidentified" && state.isAlone === true;
 }
 
 /** Returns null for an outgoing connection, and for a caller of 0.6.0. */

@@ -40,6 +40,8 @@ export interface FoundingParts {
   dial(members: readonly Member[]): void;
   /** The other side of this node's connection to a member. */
   connectedPeer(nodeId: NodeId): PeerInfo | undefined;
+  /** Whether any group of this node knows a leader. */
+  hasLeader(): boolean;
   /** Repeats the handshakes with other members, because this node's announcement has changed. */
   reconnect(): void;
   /** Must stop serving at once. `recorded` resolves when the process may exit. */
@@ -98,7 +100,9 @@ export class Founding {
   /** The capabilities for the next handshake. `dialed` is absent for an incoming connection. */
   capabilities(dialed?: NodeId): string[] {
     const store = dialed === undefined ? null : (this.#stores?.knownStore(dialed) ?? "");
-    const state = stateCapability(this.#announced ?? this.#state);
+    const own = this.#announced ?? this.#state;
+    const isAlone = own.kind === "unidentified" && this.#isRestoredAlone();
+    const state = stateCapability(isAlone ? { kind: "unidentified", isAlone } : own);
     return store === null ? [state] : [state, dialedCapability({ nodeId: dialed ?? 0, store })];
   }
 
@@ -154,6 +158,11 @@ export class Founding {
     this.#closing.abort();
     this.#wake?.();
     await this.#work;
+  }
+
+  #isRestoredAlone(): boolean {
+    const stores = this.#stores;
+    return Boolean(stores?.ownHistory) && !stores?.founding?.hasPeers && !this.#parts.hasLeader();
   }
 
   #storedState({
