@@ -120,5 +120,5 @@ export { readMembers } from "./recovery/cluster-metadata.ts";
 export { NODE_NAMES } from "./node/node-options.ts";
 export { IDENTITIES } from "./acl/service-security.ts";
 export { RECOVERY_NAMES } from "./recovery/recovery-plan.ts";
-export { isSecondCluster } from "./node/founding.ts";
+export { isSecondCluster, withCommands } from "./node/founding.ts";
 export { failureDomains } from "./admin/fault-tolerance.ts";

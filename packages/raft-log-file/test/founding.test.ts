@@ -18,7 +18,11 @@ async function makeSite() {
     const lock = async () => ({ release: async () => {} });
     const deps = { fileSystem: disks.get(nodeId)!, lock };
     const data = await DataDirectory.open({ path: "/data", ...identity }, deps);
-    const server = new RaftServer({ ...identity, members: ids.map(member), listen: member(nodeId) });
+    const server = new RaftServer({
+      ...identity,
+      members: ids.map(member),
+      listen: member(nodeId),
+    });
     const stop = async () => {
       await server.close();
       await data.close();
@@ -26,7 +30,7 @@ async function makeSite() {
     onTestFinished(stop);
     const failed = Promise.withResolvers<RaftError>();
     const stateMachine = createStateMachine({
-      initial: () => ({ count: 0 }),
+      state: { count: 0 },
       apply: (state, step: number) => (state.count += step),
     });
     const parts = { stateMachine, log: data.log(1), options: QUICK, onFailed: failed.resolve };
@@ -38,7 +42,8 @@ async function makeSite() {
     return { server, group, stop, failed: failed.promise, add: () => stateMachine.write(1) };
   };
   type Node = Awaited<ReturnType<typeof start>>;
-  const leaderOf = (nodes: readonly Node[]) => until(() => nodes.find(({ group }) => group.isLeader));
+  const leaderOf = (nodes: readonly Node[]) =>
+    until(() => nodes.find(({ group }) => group.isLeader));
   const stop = (nodes: readonly Node[]) => Promise.all(nodes.map((node) => node.stop()));
   /** Founds a cluster, and adds 1 on all its nodes. */
   const found = async (ids = ALL) => {
@@ -102,14 +107,17 @@ test.for([
   [[1], ALL],
   [ALL, [1]],
   [ALL, []],
-])("a node that began with the members %j rejects %j, and keeps its data", async ([stored, given]) => {
-  const site = await makeSite();
-  await site.stop(await site.found(stored));
-  const fault = { code: "DT_RAFT_INITIAL_MEMBERS", stored, given };
-  await expect(site.start(1, given)).rejects.toMatchObject({ fault });
-  const nodes = await Promise.all(stored!.map((id) => site.start(id, stored)));
-  expect(await (await site.leaderOf(nodes)).add()).toBe(2);
-});
+])(
+  "a node that began with the members %j rejects %j, and keeps its data",
+  async ([stored, given]) => {
+    const site = await makeSite();
+    await site.stop(await site.found(stored));
+    const fault = { code: "DT_RAFT_INITIAL_MEMBERS", stored, given };
+    await expect(site.start(1, given)).rejects.toMatchObject({ fault });
+    const nodes = await Promise.all(stored!.map((id) => site.start(id, stored)));
+    expect(await (await site.leaderOf(nodes)).add()).toBe(2);
+  },
+);
 
 test("the options may list any members after a membership change", async () => {
   const site = await makeSite();

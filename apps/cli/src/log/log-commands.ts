@@ -96,7 +96,7 @@ export function registerLogCommands(program: Command, context: CliContext): void
     )
     .option(
       "--start <id=host:port>",
-      "an initial member of the cluster, if its members never changed; repeatable",
+      "an initial member, if the members never changed and the data directory does not list them; repeatable",
       collectMembers,
       [],
     )

@@ -187,16 +187,16 @@ export const SECTIONS = {
       .array(MEMBER)
       .default([])
       .describe(
-        "The initial voters, as a list of `{ id, host, port }`. Must be the same on every node. After the " +
-          "first start, only `dt cluster` commands change the membership. Required without `cluster.join`.",
+        "The initial voters, as a list of `{ id, host, port }`. Must be the same on every node. A new cluster serves once all of them " +
+          "have started. After that, only `dt cluster` commands change the membership, and a node refuses other ids until they do. Required without `cluster.join`.",
       ),
     join: boolean()
       .default(false)
       .describe("Start without members, listen on `listen`, and wait for `dt cluster add`."),
     seed: address.describe(
-      "With `node.id: auto`: a `{ host, port }` that reaches all nodes, ready or not, such as a DNS name or rotating load balancer. A node without data " +
-        "joins a running cluster there instead of creating one. It waits while no address responds, unless it is the only " +
-        "initial member or the TLS handshake fails. With any `node.id`, a node looks for its cluster there after all addresses " +
+      "A `{ host, port }` that reaches all nodes, ready or not, such as a DNS name or rotating load balancer. An initial member without data " +
+        "founds no cluster if a later node runs there. It waits while the TLS handshake fails or, unless it is the only " +
+        "initial member, while no address responds. A node also looks for its cluster there after all addresses " +
         "change. `DT_CLUSTER_SEED=HOST:PORT` overrides it.",
     ),
   }),

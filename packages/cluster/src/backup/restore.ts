@@ -10,6 +10,7 @@ import {
   renewSnapshot,
   type RenewState,
 } from "@dt/raft/internal";
+import { discardBlank } from "@dt/raft-log-file/internal";
 import { argumentError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { FLAT_KIND } from "../metadata/names.ts";
@@ -77,6 +78,8 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   const members = options.members.toSorted((a, b) => a.nodeId - b.nodeId);
   const path = resolve(options.dataDir);
   checkNode({ ...options, members });
+  // The node may have been started before its restore.
+  await discardBlank(path);
   await checkNew(path);
   await using saved = await SnapshotFile.open(file);
   const scan = await scanBackup(file, saved, options);

@@ -19,6 +19,12 @@ export async function readStoredMembers(data: DataDirectory): Promise<readonly M
   return text === null ? null : (MEMBERS.safeParse(tryParseJson(Buffer.from(text))).data ?? []);
 }
 
+/** The members that the node was last started with. Empty once they have changed, and for data before 0.6.0. */
+export async function readInitialMembers(data: DataDirectory): Promise<readonly Member[]> {
+  const stored = tryParseJson((await readText(data.fileSystem, join(data.path, NAME))) ?? "");
+  return (INITIAL.safeParse(stored).success && MEMBERS.safeParse(stored).data) || [];
+}
+
 /**
  * A copy of the cluster's nodes outside the log of the config group. A node that cannot open that log asks them for a
  * rebuild. The file is only a hint, so its errors are logged and stop nothing.

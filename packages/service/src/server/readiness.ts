@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CONFIG_GROUP_ID, type RunningNode } from "@dt/cluster";
+import { withCommands } from "@dt/cluster/internal";
 import { is, messageOf } from "@dt/codec/internal";
 import type { ReplicatedService } from "../definition/service.ts";
 import { checker, MethodError, UNAVAILABLE } from "../errors.ts";
@@ -34,6 +35,10 @@ export async function whenReady(
     { timeoutMs: is.integer(0), upgraded: is.boolean, failFast: is.boolean },
   );
   for (const endMs = performance.now() + timeoutMs; ; await sleep(POLL_MS)) {
+    if (node.raft.refusal !== null) {
+      const cause = withCommands(node.raft.refusal);
+      throw new MethodError(UNAVAILABLE, `the node is not ready: ${cause.message}`, { cause });
+    }
     const obstacle = closing.aborted ? "it is closing" : obstacleOf(service, node, upgraded);
     if (obstacle === null) {
       return;

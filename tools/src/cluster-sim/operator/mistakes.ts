@@ -75,7 +75,10 @@ export async function mistypeCommands(cluster: Cluster, random: SimRandom): Prom
     `remove ${UNKNOWN_ID} --yes`,
     `drain ${UNKNOWN_ID}`,
   ];
-  const votersOf = (): string => groupsOn(machines)[0].voters.toSorted((a, b) => a - b).join();
+  const votersOf = (): string =>
+    groupsOn(machines)[0]
+      .voters.toSorted((a, b) => a - b)
+      .join();
   const before = votersOf();
   for (const line of sample(random, lines, 3)) {
     if ((await cluster.dt(`cluster ${line}`)).code === 0) {
@@ -117,7 +120,10 @@ async function whileMistaken(
   const serving = replicasOn(strangers).filter(
     ({ groupId, leaderId }) => groupId === CONFIG_GROUP_ID && leaderId !== 0,
   );
-  world.fail("founding", ...serving.map(({ machine }) => `${machine.name} serves without the data`));
+  world.fail(
+    "founding",
+    ...serving.map(({ machine }) => `${machine.name} serves without the data`),
+  );
   await Promise.all(machines.map((each) => each.stop()));
   machines.forEach((each) => (each.mayRefuse = false));
 }

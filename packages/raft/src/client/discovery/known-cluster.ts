@@ -1,6 +1,8 @@
-import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
+import { RpcError, Status, type PeerInfo, type Rejection, type RpcClient } from "@dt/rpc";
 import { announcedState, isRestoredAlone } from "../../transport/handshake/cluster-state.ts";
 import { restoredMs } from "../../transport/handshake/history-check.ts";
+
+const NOT_FOUNDED = "DT_RAFT_NOT_FOUNDED";
 
 interface Known {
   /** Null for a cluster without a random id. */
@@ -18,7 +20,7 @@ export class KnownCluster {
     const state = announcedState(peer);
     if (state?.kind === "waiting") {
       const message = `node ${peer.nodeId} has no data, and waits until all initial members (${state.members.join(", ")}) have started`;
-      return { status: Status.notReady, code: "DT_RAFT_NOT_FOUNDED", message };
+      return { status: Status.notReady, code: NOT_FOUNDED, message };
     }
     if (state?.kind !== "founded" && state?.kind !== "unidentified") {
       return null;
@@ -28,7 +30,7 @@ export class KnownCluster {
     if (isRestoredAlone(peer)) {
       const message = `node ${peer.nodeId} was restored from a backup, and waits for the other nodes of that restore`;
       const isOther = known !== undefined && known.restoredMs !== theirs.restoredMs;
-      return isOther ? { status: Status.notReady, code: "DT_RAFT_NOT_FOUNDED", message } : null;
+      return isOther ? { status: Status.notReady, code: NOT_FOUNDED, message } : null;
     }
     if (known === undefined || theirs.restoredMs > known.restoredMs) {
       this.#known.set(peer.clusterId, theirs);
@@ -37,5 +39,25 @@ export class KnownCluster {
       return { status: Status.notReady, code: "DT_RAFT_WRONG_CLUSTER", message };
     }
     return null;
+  }
+}
+
+/** Connects to a node. The members of a new cluster start at different times, so this waits up to `timeoutMs` for their founding. */
+export async function connectOnceFounded(
+  client: RpcClient,
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  for (const endMs = performance.now() + timeoutMs; ;) {
+    try {
+      await client.connect(signal === undefined ? {} : { signal });
+      return;
+    } catch (error) {
+      const fault = error instanceof RpcError ? error.fault : null;
+      const isWaiting = fault?.code === "DT_RPC_REJECTED" && fault.reason === NOT_FOUNDED;
+      if (!isWaiting || performance.now() >= endMs) {
+        throw error;
+      }
+    }
   }
 }
