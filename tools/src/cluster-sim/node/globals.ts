@@ -32,6 +32,7 @@ export const PROCESS: object = {
   cwd: () => "/",
   constrainedMemory: () => 0,
   cpuUsage: () => ({ user: 0, system: 0 }),
+  threadCpuUsage: () => ({ user: 0, system: 0 }),
   emitWarning: (warning: string | Error) => output.write(String(warning)),
   exit: (code: number) => current().exit(code),
   on: (name: string, listener: () => void) => current().signals.on(name, listener),
