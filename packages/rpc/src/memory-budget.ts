@@ -1,5 +1,5 @@
-import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
+import { memoryLimitBytes } from "./memory-limit.ts";
 
 /** What a reservation of the memory budget is for. "rpc" covers admitted RPC requests and their responses. */
 export type MemoryUse = "rpc" | "requests" | "responses" | "decompression" | "history" | "watches";
@@ -217,13 +217,8 @@ function isLarge(use: MemoryUse, bytes: number): boolean {
   return bytes > SMALL_BYTES && use !== "watches";
 }
 
-/** The memory that this process may use: the limit of its container, or else the machine's memory. */
-function availableMemoryBytes(): number {
-  return Math.min(process.constrainedMemory() || Infinity, totalmem());
-}
-
 function defaultLimitBytes(): number {
-  return Math.floor(Math.min(availableMemoryBytes() / 8, getHeapStatistics().heap_size_limit / 2));
+  return Math.floor(Math.min(memoryLimitBytes() / 8, getHeapStatistics().heap_size_limit / 2));
 }
 
 /**

@@ -1,7 +1,9 @@
-import { totalmem } from "node:os";
+import { memoryLimitBytes, ownLimitBytes } from "@dt/rpc/memory-limit/internal";
 
 const MIB = 1 << 20;
 const SMALL_NODE_BYTES = 2048 * MIB;
+/** V8's default on a large machine. */
+const MAX_HEAP_MIB = 4096;
 
 /**
  * Returns the Node flags for a server process. V8 lets garbage fill the initial heap before the first full collection, and
@@ -9,10 +11,13 @@ const SMALL_NODE_BYTES = 2048 * MIB;
  * to every local user.
  */
 export function serverNodeFlags(): string[] {
-  const memoryBytes = availableBytes();
+  const memoryBytes = memoryLimitBytes();
   // The young generation gets twice this size. V8 would double that on a large node.
   const young = memoryBytes < SMALL_NODE_BYTES ? [] : ["--max-semi-space-size=16"];
-  return [initialHeapFlag(memoryBytes), ...young, "--disable-sigusr1"];
+  // V8 takes half of the limit that it knows, and a parent cgroup may allow less.
+  const oldMiB = Math.min(Math.floor(memoryBytes / 2 / MIB), MAX_HEAP_MIB);
+  const old = memoryBytes < ownLimitBytes() ? [`--max-old-space-size=${oldMiB}`] : [];
+  return [initialHeapFlag(memoryBytes), ...young, ...old, "--disable-sigusr1"];
 }
 
 /** Returns the flag that sets the initial heap of a node with this much memory. */
@@ -24,7 +29,9 @@ export function initialHeapFlag(memoryBytes: number): string {
 
 /** Returns the `serverNodeFlags` that this process was not started with. */
 export function missingNodeFlags(): string[] {
-  const given = [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" ");
+  const given = [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""]
+    .join(" ")
+    .replaceAll("_", "-");
   return serverNodeFlags().filter((flag) => !given.includes(flag.split("=", 1)[0] ?? flag));
 }
 
@@ -38,9 +45,3 @@ export const SERVER_ENVIRONMENT: Readonly<Record<string, string>> = {
   // Setting the other threshold would fix this one at 128 KiB, and the heap would shrink and grow with every request.
   MALLOC_TRIM_THRESHOLD_: String(8 * MIB),
 };
-
-function availableBytes(): number {
-  // The container's memory limit. Without a limit, it is 0 or exceeds the total memory.
-  const limit = process.constrainedMemory();
-  return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
-}

@@ -1,6 +1,6 @@
-import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { memoryBudget, Reservation } from "@dt/rpc/internal";
+import { memoryLimitBytes } from "@dt/rpc/memory-limit/internal";
 import { checker } from "../errors.ts";
 import { hasDefaultLimits } from "../store/history/history-limits.ts";
 import type { Tree } from "../store/tree.ts";
@@ -41,9 +41,7 @@ const NOTHING: Readonly<Sizes> = {
 
 /** The memory of all trees that this process serves, as leader or as follower. */
 export class TreeMemory {
-  #limitBytes: number = Math.floor(
-    Math.min(process.constrainedMemory() || Infinity, totalmem()) * MEMORY_SHARE,
-  );
+  #limitBytes: number = Math.floor(memoryLimitBytes() * MEMORY_SHARE);
   readonly #heapLimitBytes: number = getHeapStatistics().heap_size_limit * HEAP_SHARE;
   readonly #total: Sizes = { ...NOTHING };
   readonly #accounts = new Set<Account>();
