@@ -1,8 +1,10 @@
+import { RaftAdmin } from "@dt/raft";
 import { RpcClient } from "@dt/rpc";
 import { QUICK } from "@dt/test-kit";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { KvClient } from "../src/client/kv-client.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
+import { hubOf } from "../src/watch/watch-hub.ts";
 import { DirectChannel } from "./direct-channel.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 
@@ -102,5 +104,42 @@ describe("three replicas", () => {
       ({ tree }) => tree.find(toByteKey("kept"))?.modRevision === after,
     );
     expect(alive.length).toBeGreaterThan(0);
+  });
+});
+
+it("a removed replica ends its watches, and rejects stale reads", async () => {
+  const own = await startKvCluster(3, QUICK);
+  onTestFinished(() => own.close());
+  const client = new KvClient(own.client, { groupId: GROUP_ID });
+  const revision = await client.put("color", "blue");
+  const admin = new RaftAdmin(own.client, GROUP_ID);
+  await admin.transferLeadership(3);
+  const watch = await client.watch("color");
+  const hub = hubOf(own.stateMachines[2]!.tree);
+  expect(hub.watchCount).toBe(1);
+
+  await admin.changeMembers({
+    voters: own.addresses.slice(0, 2).map((address, at) => ({ ...address, nodeId: at + 1 })),
+    observers: [],
+  });
+  await using rpc = new RpcClient({ address: own.addresses[2]! });
+  await rpc.connect();
+  const removed = new KvClient(new DirectChannel(rpc), { groupId: GROUP_ID });
+  const stale = { stale: true };
+  await expect
+    .poll(() => removed.get("color", stale).catch((error: unknown) => error))
+    .toMatchObject({ remoteCode: "DT_RAFT_NOT_LEADER" });
+  expect(hub.watchCount).toBe(0);
+  for (const read of [
+    () => removed.getStale("color"),
+    () => removed.batchGet(["color"], stale),
+    () => removed.count("", stale),
+  ]) {
+    await expect(read()).rejects.toMatchObject({ remoteCode: "DT_RAFT_NOT_LEADER" });
+  }
+
+  await client.put("color", "green");
+  expect((await watch[Symbol.asyncIterator]().next()).value).toMatchObject({
+    revision: revision + 1,
   });
 });

@@ -27,6 +27,8 @@ export type NodeView =
       readonly stoppedCode: string;
       /** Members that this node is not connected to because one side rejects the other. */
       readonly refusals: StatusReply["refusals"];
+      /** Present if some members get this node's small packets, but not its full-size ones. */
+      readonly wrongMtu?: readonly number[];
       /** Present if the node has no leader, and does not run at its stored address. */
       readonly move?: string;
     }
@@ -131,6 +133,7 @@ function describeNode(address: string, reply: StatusReply): NodeView {
     durableIndex,
     stoppedCode,
     refusals: reply.refusals,
+    ...(reply.wrongMtu && { wrongMtu: reply.wrongMtu.nodeIds }),
     ...(move !== null && { move }),
   };
 }

@@ -270,7 +270,16 @@ function formatUnderReplicated(groups: NodeReport["underReplicated"]): string {
 const HEAD = ["node", "address", "role", "term", "commit", "applied", "last", "leader"];
 
 function formatStatus({ nodes }: ClusterView): string {
-  return formatTable(HEAD, nodes.map(row)) + nodes.map(formatRejections).join("");
+  const notes = [...nodes.map(formatRejections), ...nodes.map(formatWrongMtu)];
+  return formatTable(HEAD, nodes.map(row)) + notes.join("");
+}
+
+function formatWrongMtu(node: NodeView): string {
+  if (!node.isReachable || node.wrongMtu === undefined) {
+    return "";
+  }
+  const names = node.wrongMtu.map((nodeId) => `node ${nodeId}`).join(", ");
+  return `full-size packets from node ${node.nodeId} do not reach ${names}: check the MTU\n`;
 }
 
 /** Formats one line for each reason why the node is not connected to its peers. */

@@ -218,16 +218,10 @@ export const SECTIONS = {
         "Delete the files of a registered kind's replica after it has moved to another node, as for the built-in kinds.",
       ),
     failoverBehindProxy: boolean()
-      .default(false)
+      .default(true)
       .describe(
         "Starts fast failover also if the leader's address accepts connections and then closes them, as a container's published port does. " +
           "If one proxy carries all of a node's traffic, its restart then causes an election.",
-      ),
-    probeMtu: boolean()
-      .default(false)
-      .describe(
-        "Sends each member a full-size ping every 10 seconds, and treats a link that drops it as down. " +
-          "A leader with a wrong MTU then steps down even if no large write reaches it.",
       ),
     zone: label.describe(
       "The node's availability zone or data center: 1 to 253 letters, digits, dots, dashes and underscores.",

@@ -38,10 +38,8 @@ export interface ServerConfig extends NodeLabels {
   readonly seed?: HostPort;
   /** With `node.id: auto`, the addresses of the initial members. Other nodes may have taken their places. @internal */
   readonly seeds?: readonly HostPort[];
-  /** See `RaftServerConfig.failoverBehindProxy` of `dt/raft`. Default: false. */
+  /** See `RaftServerConfig.failoverBehindProxy` of `dt/raft`. Default: true. */
   readonly failoverBehindProxy?: boolean | undefined;
-  /** See `RaftServerConfig.probeMtu` of `dt/raft`. Default: false. */
-  readonly probeMtu?: boolean | undefined;
   /** See `NodeOptions.deleteMovedReplicas` of `dt/cluster`. */
   readonly deleteMovedReplicas?: boolean;
   /** The initial voters of a new cluster, including this node. Empty for a joining node. */

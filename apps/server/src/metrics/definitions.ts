@@ -122,7 +122,7 @@ export const METRICS = {
     define(
       "dt_raft_mtu_probes_failed_total",
       "counter",
-      "New connections to a member on which a full-size ping or the TLS handshake timed out.",
+      "New connections to a member on which a full-size ping or the TLS handshake timed out. Each node checks every 3 minutes.",
     ),
     define(
       "dt_raft_incomplete_replicas",

@@ -72,10 +72,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
    * get no such call. A few small files with the term and the vote must stay. Default: false.
    */
   readonly deleteMovedReplicas?: boolean | undefined;
-  /** See `RaftServerConfig.failoverBehindProxy` of `dt/raft`. Default: false. */
+  /** See `RaftServerConfig.failoverBehindProxy` of `dt/raft`. Default: true. */
   readonly failoverBehindProxy?: boolean | undefined;
-  /** See `RaftServerConfig.probeMtu` of `dt/raft`. Default: false. */
-  readonly probeMtu?: boolean | undefined;
   /** The default options of all groups. */
   readonly group?: GroupOptions | undefined;
   /** The options of each group's log. */
@@ -179,7 +177,6 @@ export const NODE_NAMES: OptionNames<NodeOptions<never>> = {
   kinds: true,
   deleteMovedReplicas: true,
   failoverBehindProxy: true,
-  probeMtu: true,
   group: true,
   storage: true,
   rpc: true,

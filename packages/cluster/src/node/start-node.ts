@@ -201,7 +201,7 @@ function resolve(options: NodeOptions<unknown>) {
       ...(listen && { listen }),
       ...(advertise && { advertise }),
     },
-    links: { failoverBehindProxy: options.failoverBehindProxy, probeMtu: options.probeMtu },
+    links: { failoverBehindProxy: options.failoverBehindProxy },
     labels,
     kinds,
     deletesMoved: (kind: string): boolean =>

@@ -34,6 +34,10 @@ export interface GroupHandle {
   ): void;
   /** Whether the request being handled is a session call that was already applied. @internal */
   isRetry?(): boolean;
+  /** Whether this replica knows that it is not a member of the group. @internal */
+  readonly isOutside?: boolean;
+  /** Calls `listener` whenever `isOutside` becomes true. @internal */
+  onOutside?(listener: () => void): void;
   /** Whether a linearizable read can be served from the state machine immediately. */
   canReadNow(): boolean;
   /**

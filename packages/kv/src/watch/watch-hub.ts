@@ -189,11 +189,16 @@ export class WatchHub implements HistoryListener, HistoryReader {
 
   /** The history is no longer continuous with what was sent, so clients must reconnect and resume by revision. */
   replaced(): void {
+    this.endStreams();
+    this.#callbacks.collectAll(this.#called);
+    this.#schedule();
+  }
+
+  /** Makes the clients reopen their streams, on this node or another. */
+  endStreams(): void {
     for (const stream of this.#streams) {
       stream.leave();
     }
-    this.#callbacks.collectAll(this.#called);
-    this.#schedule();
   }
 
   #begin(): void {

@@ -35,11 +35,11 @@ export async function openWithClient<T>(
   }
 }
 
-/** Resolves with `owner` when one node has accepted the connection and the login of its client. */
+/** Resolves with `owner` when one node has accepted the login of its client, and has named the other nodes. */
 export async function whenConnected<T extends { readonly raft: RaftClient }>(owner: T): Promise<T> {
   const { raft } = owner;
   try {
-    await Promise.any(raft.endpoints().map((endpoint) => raft.connectTo(endpoint)));
+    await Promise.any(raft.endpoints().map((endpoint) => raft.discoverFrom(endpoint)));
     return owner;
   } catch (error) {
     // A rejected login or certificate explains more than a node that is down.

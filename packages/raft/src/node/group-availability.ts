@@ -13,9 +13,13 @@ export class GroupAvailability {
   stopped: RaftError | null = null;
   /** The error for new writes and reads. A graceful shutdown sets it before the group stops. */
   rejection: RaftError | null = null;
+  /** See `RaftGroup.isOutside`. */
+  isOutside: boolean;
+  #onOutside: (() => void)[] | null = null;
 
   constructor(core: RaftCore, nowMs: () => number) {
     this.#core = core;
+    this.isOutside = core.isOutside;
     this.#nowMs = nowMs;
     this.#leaderlessSinceMs = nowMs();
   }
@@ -45,6 +49,20 @@ export class GroupAvailability {
   /** How long this node has been without a known leader; 0 if it has one. */
   get leaderlessMs(): number {
     return this.#leaderlessSinceMs < 0 ? 0 : Math.max(1, this.#nowMs() - this.#leaderlessSinceMs);
+  }
+
+  onOutside(listener: () => void): void {
+    (this.#onOutside ??= []).push(listener);
+  }
+
+  /** Called after each turn. */
+  followMembership(): void {
+    if (this.#core.isOutside !== this.isOutside) {
+      this.isOutside = !this.isOutside;
+      if (this.isOutside) {
+        this.#onOutside?.forEach((listener) => listener());
+      }
+    }
   }
 
   /** Called when the leader or its address has changed or become known. */

@@ -162,6 +162,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       // This node will never apply the entries that these reads are waiting for.
       reads.queue.failAll(availability.notLeader);
     }
+    availability.followMembership();
     proposals.releaseHeld(nowMs);
     if (adminRequests.isBusy) {
       adminRequests.onTurn();

@@ -12,8 +12,6 @@ export function checkSettings(settings: {
   readonly zone?: unknown;
   readonly leaderPriority?: unknown;
   readonly failoverBehindProxy?: unknown;
-  readonly probeMtu?: unknown;
-  readonly uniqueGroupIds?: unknown;
   readonly maxSnapshotSends?: number;
   readonly maxSnapshotReceives?: number;
 }): void {
@@ -22,8 +20,6 @@ export function checkSettings(settings: {
     zone: is.optional(is.string),
     leaderPriority: is.optional(is.func),
     failoverBehindProxy: is.optional(is.boolean),
-    probeMtu: is.optional(is.boolean),
-    uniqueGroupIds: is.optional(is.boolean),
     maxSnapshotSends: limit,
     maxSnapshotReceives: limit,
   });

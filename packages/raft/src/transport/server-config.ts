@@ -66,7 +66,7 @@ export interface ServedGroup<R> extends GroupHooks {
    * @internal
    */
   readonly rebuildPeers?: (error: unknown) => readonly Member[] | null;
-  /** Like `RaftServerConfig.uniqueGroupIds`, for this group alone. @internal */
+  /** No node of the cluster uses this id for another group. @internal */
   readonly hasUniqueId?: boolean;
   /** The caller stores the initial voters itself, and a recovery may change them. @internal */
   readonly hasStoredMembers?: boolean;
@@ -137,19 +137,9 @@ export interface RaftServerConfig {
   readonly leaderPriority?: LeaderPriority | undefined;
   /**
    * Starts fast failover also if the leader's address accepts connections and then closes them, as a container's published port does.
-   * If one proxy carries all of a node's traffic, its restart then causes an election. Default: false.
+   * If one proxy carries all of a node's traffic, its restart then causes an election. Default: true.
    */
   readonly failoverBehindProxy?: boolean | undefined;
-  /**
-   * Sends each member a full-size ping every 10 seconds, and treats a link that drops it as down.
-   * A leader with a wrong MTU then steps down even if no large write reaches it. Default: false.
-   */
-  readonly probeMtu?: boolean | undefined;
-  /**
-   * Declares that group ids are unique cluster-wide. Idle and stale-reading clients then discover
-   * this node's peers. Default: false.
-   */
-  readonly uniqueGroupIds?: boolean | undefined;
   /** Maximum concurrent snapshot sends and receives across all groups. Default 2 each. */
   readonly maxSnapshotSends?: number;
   /** See `maxSnapshotSends`. Default 2. */

@@ -97,7 +97,6 @@ export class MemberCluster {
       nodeId: member.nodeId,
       members,
       listen: { host: member.host, port: member.port },
-      uniqueGroupIds: true,
     });
     const counter = new Counter();
     const group = await server.addGroup<number>({

@@ -70,7 +70,7 @@ test("the groups of a crashed node elect leaders on both other nodes without a t
   await expect.poll(leaders).toEqual([3, 2, 3, 2, 3, 2]);
 });
 
-test.for([true, false])(
+test.for([undefined, false])(
   "failoverBehindProxy %s decides whether a proxy that accepts and closes starts a failover",
   async (failoverBehindProxy) => {
     const { servers, relays, leaders } = await start({ failoverBehindProxy });
@@ -84,7 +84,7 @@ test.for([true, false])(
     await until(() => refusals.mock.calls.length >= 5);
     await expect
       .poll(() => leaders().map((id) => id > 1))
-      .toEqual(GROUPS.map(() => failoverBehindProxy));
+      .toEqual(GROUPS.map(() => failoverBehindProxy !== false));
   },
 );
 

@@ -36,7 +36,6 @@ const PASSED = [
   "kinds",
   "deleteMovedReplicas",
   "failoverBehindProxy",
-  "probeMtu",
   "group",
   "storage",
   "rpc",

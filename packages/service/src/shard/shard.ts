@@ -240,7 +240,7 @@ export class Shard {
     call: Call,
   ): void {
     const { replica, group } = this.#context;
-    if (mode === ReadMode.stale) {
+    if (mode === ReadMode.stale && !group.isOutside) {
       this.#read(version, mode, input, key, call);
     } else if (mode !== WRITE) {
       const read = (): void => this.#read(version, mode, input, key, call);

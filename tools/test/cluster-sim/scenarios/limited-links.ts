@@ -133,18 +133,27 @@ export const SCENARIOS: Scenarios = {
     },
   ),
 
-  "with probeMtu, a leader whose link drops large packets is replaced without a write": scripted(
+  "a wrong MTU is reported without a large write, and changes nothing else": scripted(
     async (cluster) => {
-      const { machine } = await until("a leader", () => groupsOn(cluster.machines)[0].leader);
-      await sleep(5000);
-      inject(cluster, "mtu", [machine]);
-      await sleep(20_000);
-      assert.notEqual(
-        groupsOn(cluster.machines)[0].leader?.nodeId ?? machine.nodeId,
-        machine.nodeId,
+      const kv = await connectKv(cluster.endpoints, PATIENT);
+      await kv.put("key", "small");
+      await sleep(70_000);
+      const terms = termsOf(cluster);
+      const heals = [0, 1].map((at) => inject(cluster, "mtu", cluster.machines.slice(at, at + 1)));
+      for (let i = 0; i < 40; i++) {
+        await sleep(5000);
+        await kv.put("key", "small", { timeoutMs: 1000 });
+      }
+      const { stdout } = await cluster.run("cluster status");
+      assert.match(stdout, /full-size packets from node 1 do not reach node 2, node 3/u);
+      assert.ok(
+        cluster.machines.every(({ raft }) => (raft?.transport.links.failedProbes ?? 0) > 5),
       );
+      heals.forEach((heal) => heal());
+      await sleep(20_000);
+      assert.doesNotMatch((await cluster.run("cluster status")).stdout, /full-size/u);
+      assert.deepEqual(termsOf(cluster), terms);
     },
-    { settings: { node: { probeMtu: true } } },
   ),
 
   "a leader whose link drops the packets of a small entry is replaced": wrongMtu(3000),

@@ -1,10 +1,12 @@
+import type { RpcClient } from "@dt/rpc";
 import type { MemberAddress, StatusReply } from "../../gen/raft.ts";
 import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 import { MEMBER_ROLE } from "../../transport/handshake/membership-check.ts";
-import { STATUS_COMMAND } from "../../transport/wire/commands.ts";
-import { decodeStatusReply, encodeGroupIds, NO_GROUPS } from "../../transport/wire/status-codec.ts";
+import { decodeMembers, encodeGroupId } from "../../transport/handlers/locate.ts";
+import { LOCATE_COMMAND, STATUS_COMMAND } from "../../transport/wire/commands.ts";
+import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-codec.ts";
 
 /** Minimum interval between probes of one node. */
 const PAUSE_MS = 500;
@@ -20,6 +22,10 @@ export class ClusterNodes {
   /** Null until the client first needs them. */
   #nodes: readonly MemberAddress[] | null = null;
   #clusterId = "";
+  /** The ids of the nodes that have listed their peers. */
+  readonly #met = new Set<number>();
+  /** The groups that the client has lost. */
+  readonly #wanted = new Set<number>();
   /** The addresses that are being probed, or were a moment ago. */
   readonly #probed = new Set<string>();
 
@@ -29,9 +35,10 @@ export class ClusterNodes {
     this.#ask = ask;
   }
 
-  note({ known, clusterId }: StatusReply): void {
+  note({ known, clusterId, nodeId }: StatusReply): void {
     if (known !== undefined) {
-      this.#nodes = known.nodes.filter(hasAddress);
+      this.#nodes = [...known.nodes, ...known.peers].filter(hasAddress);
+      this.#met.add(nodeId);
       this.#clusterId = clusterId;
     }
   }
@@ -51,7 +58,8 @@ export class ClusterNodes {
   }
 
   /** Adds links to the reachable nodes, in the background. A link to a node that is down would hide that a group does not exist. */
-  reach(): void {
+  reach(groupId: number): void {
+    this.#wanted.add(groupId);
     for (const node of this.#nodes ?? []) {
       if (this.#links.find(node) === undefined && !this.#probed.has(addressText(node))) {
         void this.#probe(node);
@@ -75,17 +83,47 @@ export class ClusterNodes {
     }
   }
 
-  /** Another cluster may have taken over the address. A node that lists no nodes may use a group id for its own group. Never rejects. */
+  /** Never rejects. */
   async #probe(node: MemberAddress): Promise<void> {
     const name = addressText(node);
     this.#probed.add(name);
-    const reply = await this.#links.probe(node, (client) =>
-      client.call(STATUS_COMMAND, 0, PROBE_MS, encodeGroupIds, NO_GROUPS, decodeStatusReply),
-    );
-    if (reply?.clusterId === this.#clusterId && (reply.known?.nodes.length ?? 0) > 0) {
+    if ((await this.#links.probe(node, (client) => this.#isSuccessor(client))) === true) {
       this.#links.learn(node);
     }
     setTimeout(() => this.#probed.delete(name), PAUSE_MS).unref();
+  }
+
+  /**
+   * Whether a node has the groups that the client means. Another cluster may have taken over its address. Without cluster metadata,
+   * two nodes may also use one id for different groups, so the group must have a member that the client has used.
+   */
+  async #isSuccessor(client: RpcClient): Promise<boolean> {
+    const { clusterId, nodeId, known, groups } = await client.call(
+      STATUS_COMMAND,
+      0,
+      PROBE_MS,
+      encodeGroupIds,
+      this.#wanted,
+      decodeStatusReply,
+    );
+    const isMet = (member: MemberAddress): boolean =>
+      member.nodeId !== nodeId && this.#met.has(member.nodeId);
+    return (
+      clusterId === this.#clusterId &&
+      ((known?.nodes.length ?? 0) > 0 ||
+        groups.some(({ configuration }) => configuration?.members.some(isMet)) ||
+        (await this.#isInMetadata(client)))
+    );
+  }
+
+  /** A node without cluster metadata rejects the queries. */
+  async #isInMetadata(client: RpcClient): Promise<boolean> {
+    const locations = await Promise.allSettled(
+      Array.from(this.#wanted, (groupId) =>
+        client.call(LOCATE_COMMAND, 0, PROBE_MS, encodeGroupId, groupId, decodeMembers),
+      ),
+    );
+    return locations.some((each) => each.status === "fulfilled" && each.value.length > 0);
   }
 }
 

@@ -61,6 +61,15 @@ export class LeaderSearch {
     }
   }
 
+  /** A node has told a call to retry. If it is the leader, the next search backs off unless it finds another one. */
+  onRejected(route: GroupRoute, link: Link | null): void {
+    if (link !== null && link === route.leader) {
+      const nowMs = performance.now();
+      const firstMs = route.rejections?.link === link ? route.rejections.firstMs : nowMs;
+      route.rejections = { link, firstMs, resumeMs: nowMs + pauseSince(firstMs, this.#events) };
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const stop of this.#stops) {
@@ -76,6 +85,13 @@ export class LeaderSearch {
       const { leader, members, named, isNowhere } = await this.#askAll(route, startMs);
       if (this.#isClosed) {
         break;
+      }
+      const { rejections } = route;
+      const backoffMs = rejections?.link === leader ? rejections.resumeMs - performance.now() : 0;
+      if (backoffMs >= 1) {
+        hadGroupMs = performance.now();
+        await this.#pause(Math.min(backoffMs, msToDeadline(route)));
+        continue;
       }
       if (leader !== null) {
         route.isSearching = false;

@@ -9,7 +9,6 @@ const SMALL_BYTES = 512;
 const RECENT_MS = 60_000;
 /** Shorter than the peer timeout, which would end the probe with another error. */
 const TIMEOUT_MS = 3000;
-const PROBE_EVERY_MS = 10_000;
 
 /** `isSizeSuspected` means that large packets timed out just after small ones had arrived. With TLS, the handshake already stalls. */
 type OnFailed = (error: unknown, isSizeSuspected: boolean) => void;
@@ -21,20 +20,11 @@ type OnFailed = (error: unknown, isSizeSuspected: boolean) => void;
  */
 export class MtuProbe {
   readonly #onFailed: OnFailed;
-  /** See `RaftServerConfig.probeMtu`. */
-  readonly #isAlwaysOn: boolean;
   #bytes = 0;
   #untilMs = 0;
 
-  constructor(bulk: RpcClient, urgent: RpcClient, isAlwaysOn: boolean, onFailed: OnFailed) {
+  constructor(bulk: RpcClient, urgent: RpcClient, onFailed: OnFailed) {
     this.#onFailed = onFailed;
-    this.#isAlwaysOn = isAlwaysOn;
-    if (isAlwaysOn) {
-      urgent.onConnect((connection) => {
-        const timer = setInterval(() => this.#probe(connection, false), PROBE_EVERY_MS).unref();
-        connection.onClose(() => clearInterval(timer));
-      });
-    }
     let wasLost = false;
     for (const client of [bulk, urgent]) {
       client.onConnect((connection) => this.#probe(wasLost ? connection : null, true));
@@ -59,17 +49,17 @@ export class MtuProbe {
   }
 
   #probe(connection: Connection | null, isNew: boolean): void {
-    if (this.#isAlwaysOn) {
-      this.onSent(Infinity);
-    }
     if (connection?.isOpen === true && performance.now() < this.#untilMs) {
-      const bytes = Math.min(this.#bytes, connection.peer.limits.maxFrameBytes / 2);
-      connection
-        .request(PING_COMMAND, PADDING.subarray(0, bytes), { timeoutMs: TIMEOUT_MS })
-        .catch((error: unknown) => {
-          const hasTimedOut = error instanceof RpcError && error.code === "DT_RPC_TIMEOUT";
-          this.#onFailed(error, isNew && hasTimedOut);
-        });
+      pingWith(connection, this.#bytes).catch((error: unknown) => {
+        const hasTimedOut = error instanceof RpcError && error.code === "DT_RPC_TIMEOUT";
+        this.#onFailed(error, isNew && hasTimedOut);
+      });
     }
   }
+}
+
+/** Sends a ping of this size, or the largest one. Rejects with DT_RPC_TIMEOUT if it is lost. */
+export function pingWith(connection: Connection, bytes: number): Promise<unknown> {
+  const body = PADDING.subarray(0, Math.min(bytes, connection.peer.limits.maxFrameBytes / 2));
+  return connection.request(PING_COMMAND, body, { timeoutMs: TIMEOUT_MS });
 }
