@@ -182,7 +182,7 @@ spec:
                 command:
                   - sh
                   - -c
-                  - dt cluster drain --yes --timeout 20000 --endpoints "$DT_ENDPOINTS" || true
+                  - dt cluster drain --no-require-quorum --yes --timeout 20000 --endpoints "$DT_ENDPOINTS" || true
           resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"500m","memory":"1Gi"}}
           securityContext:
             allowPrivilegeEscalation: false

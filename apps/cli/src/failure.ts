@@ -312,7 +312,8 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_SERVER_DRAIN_PENDING:
     "see why with dt cluster groups, then rerun the command, or undo it with --end",
   DT_RAFT_WRONG_HISTORY: "stop the nodes that are not part of the recovered cluster, and retry",
-  DT_SERVER_QUORUM_NEEDED: "start or add other replicas first: see dt cluster groups",
+  DT_SERVER_QUORUM_NEEDED:
+    "start or add other replicas first: see dt cluster groups. To stop a node anyway: dt cluster drain --no-require-quorum",
   DT_SERVER_NODES_AWAY:
     "start the nodes that are down, and end any drain: dt cluster drain ID --end",
   DT_SERVER_NO_PORT: "choose lower ports with --port",

@@ -35,7 +35,7 @@ it(
       // Wait for the server to start.
     }
 
-    const added = await dt("cluster", "add", `2=[${HOST}]:${other}`, "--observer");
+    const added = await dt("cluster", "add", `2=[${HOST}]:${other}`, "--observer", "--force");
     expect(added).toMatchObject({ code: CliExit.ok, stderr: "" });
     expect(added.stdout).toContain(`[${HOST}]:${other}`);
     const changed = await dt("cluster", "change", "--voter", `1=[${HOST}]:${port}`);

@@ -90,7 +90,7 @@ spec:
                 command:
                   - sh
                   - -c
-                  - dt cluster drain --yes --timeout 20000 --endpoints "$DT_ENDPOINTS" || true
+                  - dt cluster drain --no-require-quorum --yes --timeout 20000 --endpoints "$DT_ENDPOINTS" || true
           {{- end }}
           resources: {{ toJson .Values.resources }}
           securityContext: {{- toYaml .Values.securityContext | nindent 12 }}

@@ -7,6 +7,9 @@ export { FreshAcl } from "./acl/fresh-acl.ts";
 export { identitySet } from "./acl/identity-set.ts";
 export { formatAddress, parseAddress } from "./address.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
+export { checkAddresses } from "./admin/address-check.ts";
+export { invalidMembers } from "./admin/admin-errors.ts";
+export { checkDrained, checkQuorums } from "./admin/drain-checks.ts";
 export { problemsOf } from "./admin/cluster-status.ts";
 export {
   sparesOf,

@@ -5,10 +5,10 @@ import {
   type ClusterStatus,
 } from "@dt/cluster";
 import { Option, type Command } from "commander";
-import type { Risk } from "@dt/cluster/internal";
+import { riskOfDeparture, type Risk } from "@dt/cluster/internal";
 import { positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { withConnectOptions, type ConnectOptions, withCluster } from "../client/connect.ts";
@@ -105,7 +105,10 @@ function describeStep(step: AdminStep): string {
   }
 }
 
-/** Warns about groups that an operation makes unavailable or fragile. On a terminal, asks for confirmation. */
+/**
+ * Warns about groups that an operation makes unavailable or fragile. On a terminal, asks for confirmation.
+ * A script must have confirmed an operation that makes a group unavailable.
+ */
 export async function warn(
   { terminal }: CliContext,
   when: string,
@@ -120,13 +123,28 @@ export async function warn(
     return;
   }
   terminal.stderr.write(lines.map((line) => `dt: ${line}\n`).join(""));
-  if (
-    !isConfirmed &&
-    canAsk(terminal) &&
-    !/^y(?:es)?$/iu.test(await ask(terminal, "Continue? [y/N] "))
-  ) {
-    throw new CliError({ code: "DT_CLI_INTERRUPTED" });
+  if (isConfirmed) {
+    return;
   }
+  if (canAsk(terminal)) {
+    if (!/^y(?:es)?$/iu.test(await ask(terminal, "Continue? [y/N] "))) {
+      throw new CliError({ code: "DT_CLI_INTERRUPTED" });
+    }
+  } else if (stopped.length > 0) {
+    throw usageError("nothing was changed. Pass --yes to confirm");
+  }
+}
+
+/** Warns before a node leaves the cluster. `replaceNode` rejects a change that ends a quorum, so no confirmation covers that. */
+export async function warnOfDeparture(
+  context: CliContext,
+  admin: ClusterAdmin,
+  nodeId: number,
+  successorId: number | null,
+  isConfirmed: boolean,
+): Promise<void> {
+  const { fragile } = riskOfDeparture(await admin.status(), nodeId, successorId);
+  await warn(context, "after this change", { stopped: [], fragile }, isConfirmed);
 }
 
 const SHOWN = 10;

@@ -1,11 +1,15 @@
 import {
   ServerError,
+  GroupAdmin,
   type ClusterAdmin,
   type GroupHealth,
   type GroupRow,
   type ListedGroup,
 } from "@dt/cluster";
-import { failureDomains } from "@dt/cluster/internal";
+import { COORDINATOR_KIND, failureDomains, FLAT_KIND, PARTITION_KIND } from "@dt/cluster/internal";
+import { TopicAdmin } from "@dt/mq/broker";
+import type { RaftClient } from "@dt/raft";
+import { findStore } from "@dt/server/internal";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
@@ -20,6 +24,7 @@ import {
 } from "./admin.ts";
 import { parseNodeId, positiveInteger } from "../arguments.ts";
 import { usageError } from "../cli-error.ts";
+import { withCluster } from "../client/connect.ts";
 import { requireConfirmation } from "../prompt.ts";
 import { describeDomains, warnOfPlacement } from "./zone-report.ts";
 
@@ -93,6 +98,11 @@ async function addGroup(context: CliContext, options: AddOptions): Promise<void>
   if (hasWitness && nodes !== undefined && nodes.length !== replicas) {
     throw usageError("--replicas 2 requires exactly two nodes in --nodes");
   }
+  if (kind === PARTITION_KIND || kind === COORDINATOR_KIND) {
+    throw usageError(
+      `no topic would use this group; dt mq topic create adds the groups of kind ${kind}`,
+    );
+  }
   const row = await withAdmin(context, options, false, async (admin) => {
     const there = id === undefined ? null : await findAsked(admin, id, options);
     const members = nodes ?? (await admin.choose(replicas));
@@ -152,10 +162,17 @@ async function removeGroup(
   groupId: number,
   options: ConfirmOptions,
 ): Promise<void> {
-  const before = await withAdmin(context, options, true, ({ groups }) => groups.get(groupId));
-  if (before === null) {
-    throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
-  }
+  const before = await withCluster(context, options, true, async (raft) => {
+    const listed = await new GroupAdmin(raft, { timeoutMs: options.timeout }).get(groupId);
+    if (listed === null) {
+      throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
+    }
+    const use = await useOf(raft, listed);
+    if (use !== null) {
+      throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems: [use] });
+    }
+    return listed;
+  });
   if (!options.yes) {
     await confirm(context, groupId, warningOf(before));
   }
@@ -175,6 +192,31 @@ async function removeGroup(
     () =>
       `removed group ${groupId}${rest}. A node that is down deletes its data when it restarts\n`,
   );
+}
+
+/** Why dt itself needs the group, or null. Nothing would create it again. */
+async function useOf(raft: RaftClient, { groupId, entry }: ListedGroup): Promise<string | null> {
+  if (entry instanceof ServerError || entry.state === "removed") {
+    return null;
+  }
+  switch (entry.kind) {
+    case COORDINATOR_KIND:
+      return "it stores the offsets of consumer groups; delete those with dt mq group delete";
+    case FLAT_KIND:
+      return (await findStore(raft, "etcd"))?.groupId === groupId
+        ? "it is the store of the etcd port; delete its keys instead"
+        : null;
+    case PARTITION_KIND: {
+      const topic = (await new TopicAdmin(raft).list()).find(
+        ({ entry: own }) => !(own instanceof Error) && own.groups.includes(groupId),
+      );
+      return topic === undefined
+        ? null
+        : `it is a partition of topic ${topic.name}; use dt mq topic delete`;
+    }
+    default:
+      return null;
+  }
 }
 
 function warningOf({ groupId, entry }: ListedGroup): string {

@@ -1,6 +1,12 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
-import { askNodes, formatAddress, type TimeLimit, riskOfDeparture } from "@dt/cluster/internal";
-import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
+import {
+  checkAddresses,
+  formatAddress,
+  invalidMembers,
+  type TimeLimit,
+} from "@dt/cluster/internal";
+import { RaftAdmin, RaftError, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { describeFailure, isCallError } from "../failure.ts";
@@ -9,7 +15,8 @@ import { print, type Terminal } from "../terminal.ts";
 import {
   adminCommand,
   adminOptions,
-  warn,
+  nameGroups,
+  warnOfDeparture,
   withAdmin,
   type AdminCommandOptions,
   type ConfirmOptions,
@@ -87,7 +94,7 @@ function groupOption(): Option {
 function forceOption(): Option {
   return new Option(
     "--force",
-    "make the change even if new voters lag or too many voters are unresponsive",
+    "skip the checks of addresses, omitted nodes, lagging nodes and unresponsive voters",
   );
 }
 
@@ -100,8 +107,11 @@ function change(
   return show(context, options, async (client, time) => {
     const before = targetNow(await viewMembers(client, time));
     const target = targetOf(before);
-    const timeoutMs = time.leftMs();
     const force = options.force === true;
+    if (!force) {
+      await checkTarget(client, before, target, time);
+    }
+    const timeoutMs = time.leftMs();
     try {
       await new RaftAdmin(client, CONFIG_GROUP_ID).changeMembers(target, {
         force,
@@ -114,8 +124,19 @@ function change(
         (await adviceOnHalfway(client, target, time)) ?? (isUnknown ? ADVICE_ON_UNKNOWN : null);
       throw error;
     }
-    await warnOfAddresses(context.terminal, client, before, target);
-    if (options.force !== true) {
+    if (!force) {
+      // `change` lists every observer, also one that is down.
+      const added = target.observers.filter(({ nodeId }) =>
+        only.length > 0
+          ? only.includes(nodeId)
+          : !membersOf(before).some((each) => each.nodeId === nodeId),
+      );
+      for (const observer of added) {
+        await untilReplicated(client, observer.nodeId, time).catch((error: unknown) => {
+          context.advice = adviceOnLate(observer.nodeId, formatAddress(observer));
+          throw error;
+        });
+      }
       await widen(context, options, client);
     }
     return viewAfterwards(context.terminal, () => viewMembers(client, time));
@@ -139,40 +160,54 @@ async function widen(
   }
 }
 
-/** Warns if a node does not respond at its new address. A mistyped address cuts the node off from the cluster. */
-async function warnOfAddresses(
-  { stderr }: Pick<Terminal, "stderr">,
+/** Rejects a target with a wrong address, or without a node that other groups still have. */
+async function checkTarget(
   client: RaftClient,
   before: MemberTarget,
-  after: MemberTarget,
+  target: MemberTarget,
+  time: TimeLimit,
 ): Promise<void> {
-  const earlier = new Map(
-    [...before.voters, ...before.observers].map((each) => [each.nodeId, formatAddress(each)]),
-  );
-  const moved = [...after.voters, ...after.observers].filter((each) => {
-    const address = earlier.get(each.nodeId);
-    return address !== undefined && address !== formatAddress(each);
-  });
-  for (const { nodeId, report, reason } of await askNodes(client, moved, RESPONSE_TIMEOUT_MS)) {
-    if (report === null) {
-      const member = moved.find((each) => each.nodeId === nodeId) as Member;
-      await print(
-        stderr,
-        `dt: node ${nodeId} does not respond at ${formatAddress(member)} (${reason}). Start it there, or correct the address. To restore the previous address:\n` +
-          `  dt cluster add ${nodeId}=${earlier.get(nodeId)}\n`,
+  const [members, wanted] = [membersOf(before), membersOf(target)];
+  await checkAddresses(client, members, wanted, time.leftMs());
+  const omitted = members.filter(({ nodeId }) => !wanted.some((each) => each.nodeId === nodeId));
+  if (omitted.length === 0 || target.voters.length === 0) {
+    return;
+  }
+  const { groups } = await new ClusterAdmin(client, { timeoutMs: time.leftMs() }).status();
+  for (const { nodeId } of omitted) {
+    const hosted = groups
+      .filter(({ groupId, state }) => groupId !== CONFIG_GROUP_ID && state === "wanted")
+      .filter((group) => [...group.members, ...group.voters].includes(nodeId))
+      .map(({ groupId }) => groupId);
+    if (hosted.length > 0) {
+      throw invalidMembers(
+        `node ${nodeId}: is not listed, but has replicas of ${nameGroups(hosted)}; list it, or use dt cluster remove ${nodeId}`,
       );
     }
   }
 }
 
+/** The leader waits only for new voters, so an observer with a wrong id or address would go unnoticed. */
+async function untilReplicated(client: RaftClient, nodeId: number, time: TimeLimit): Promise<void> {
+  for (;;) {
+    const { members } = await viewMembers(client, time);
+    if (members.find((each) => each.nodeId === nodeId)?.matchIndex !== 0) {
+      return;
+    }
+    if (time.leftMs() <= PAUSE_MS) {
+      throw new RaftError({ code: "DT_RAFT_MEMBERS_BEHIND", ids: [nodeId] });
+    }
+    await sleep(PAUSE_MS);
+  }
+}
+
+function membersOf({ voters, observers }: MemberTarget): Member[] {
+  return [...voters, ...observers];
+}
+
 async function remove(context: CliContext, nodeId: number, options: ConfirmOptions): Promise<void> {
   await withAdmin(context, options, false, async (admin) => {
-    await warn(
-      context,
-      "after this change",
-      riskOfDeparture(await admin.status(), nodeId, null),
-      options.yes,
-    );
+    await warnOfDeparture(context, admin, nodeId, null, options.yes);
     await admin.replaceNode(nodeId, null);
   });
   await show(context, options, (client, time) =>
@@ -267,8 +302,7 @@ const ADVICE_ON_UNKNOWN =
 /** Minimum time for fetching the members after a change, even if the command's timeout has expired. */
 const STATUS_TIMEOUT_MS = 500;
 
-/** A running node responds within this time. */
-const RESPONSE_TIMEOUT_MS = 2000;
+const PAUSE_MS = 100;
 
 const HEAD = ["node", "address", "role", "log", "leader"];
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterAdmin, type ClusterStatus, type HostPort, type NodeRow } from "@dt/cluster";
-import { formatAddress, riskOfAbsence, riskOfDeparture } from "@dt/cluster/internal";
+import { formatAddress, riskOfAbsence } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
@@ -11,6 +11,7 @@ import {
   adminCommand,
   lookAnyway,
   warn,
+  warnOfDeparture,
   withAdmin,
   type AdminCommandOptions,
   type ConfirmOptions,
@@ -41,7 +42,7 @@ export function registerNodeCommands(cluster: Command, context: CliContext): voi
     });
   adminCommand(cluster, "replace")
     .argument("<id>", "the node to replace; it may be down", parseNodeId)
-    .argument("<id=host:port>", "the replacement node, already running", parseMember)
+    .argument("<id=host:port>", "the new node, already running with cluster.join", parseMember)
     .option("--yes", "skip the confirmation", false)
     .description("replace a node in all its groups; rerun to resume")
     .action((nodeId: number, successor: Member, options: ConfirmOptions) =>
@@ -53,8 +54,9 @@ export function registerNodeCommands(cluster: Command, context: CliContext): voi
     .option(
       "--require-quorum",
       "fail if a stop would end the quorum of a group with several replicas",
-      false,
+      true,
     )
+    .option("--no-require-quorum", "drain anyway, to stop a whole cluster or one of two nodes")
     .option("--end", "end the drain, so that the node can lead again", false)
     .option("--yes", "skip the confirmation", false)
     .description("transfer all leaderships away from a node or zone until it restarts")
@@ -80,8 +82,7 @@ async function replaceNode(
   options: ConfirmOptions,
 ): Promise<void> {
   const clusterStatus = await withAdmin(context, options, false, async (admin) => {
-    const risk = riskOfDeparture(await admin.status(), nodeId, successor.nodeId);
-    await warn(context, "after this change", risk, options.yes);
+    await warnOfDeparture(context, admin, nodeId, successor.nodeId, options.yes);
     try {
       await admin.replaceNode(nodeId, successor);
     } catch (error) {
@@ -101,7 +102,7 @@ async function drainNode(
   options: DrainOptions,
 ): Promise<void> {
   const { zone, end, requireQuorum } = options;
-  const checks = { mustFinish: true, requireQuorum };
+  const checks = { requireQuorum };
   if (zone !== undefined && given !== null) {
     throw usageError("pass either a node id or --zone");
   }
@@ -118,7 +119,13 @@ async function drainNode(
         if (!end) {
           const now = await admin.status();
           const ids = now.nodes.filter(isDrained).map(({ nodeId }) => nodeId);
-          await warn(context, `while ${what} is stopped`, riskOfAbsence(now, ids), options.yes);
+          const { stopped, fragile } = riskOfAbsence(now, ids);
+          // The drain itself waits for the quorums of the groups with several replicas.
+          const isChecked = (id: number): boolean =>
+            requireQuorum &&
+            now.groups.some(({ groupId, voters }) => groupId === id && voters.length > 1);
+          const risk = { stopped: stopped.filter((id) => !isChecked(id)), fragile };
+          await warn(context, `while ${what} is stopped`, risk, options.yes || !requireQuorum);
         }
       };
       if (zone !== undefined) {

@@ -20,6 +20,8 @@ export interface NodeRow {
 
 /** A node, with the risks of maintenance on it. */
 export interface ManagedNode extends NodeRow {
+  /** It is drained, leads no group that could move, and no quorum needs it. */
+  readonly mayStop: boolean;
   /** The risk of stopping it temporarily. */
   readonly absence: Risk;
   /** The risk of removing it without a replacement. */

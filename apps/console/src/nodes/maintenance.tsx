@@ -55,11 +55,11 @@ export function Maintenance({ nodes }: { readonly nodes: readonly ManagedNode[] 
 }
 
 function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: Step }) {
-  const { nodeId, isDrained, absence, departure } = node;
+  const { nodeId, isDrained, mayStop, absence, departure } = node;
   const confirmation = { name: String(nodeId), label: "Node id" };
   switch (step) {
     case "drain":
-      return isDrained ? (
+      return mayStop ? (
         <p>The node is drained and can be stopped.</p>
       ) : (
         <Confirmation {...confirmation} action="Drain" onConfirm={() => drain(nodeId, false)}>

@@ -21,6 +21,8 @@ const NEXT_STEPS: Readonly<Record<string, string>> = {
   DT_RAFT_NO_SPACE: "Free some disk space. The overview shows which node's disk is full.",
   DT_SERVER_GROUP_PENDING: "Try again to resume.",
   DT_SERVER_NODES_AWAY: "Start the nodes or end their drain, then try again.",
+  DT_SERVER_QUORUM_NEEDED:
+    "Start or add other replicas first. To stop a node anyway, use dt cluster drain --no-require-quorum.",
 };
 /** Hints by HTTP status, for the other codes. */
 const COMMON_STEPS: Readonly<Record<number, string>> = {

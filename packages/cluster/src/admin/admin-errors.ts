@@ -1,4 +1,4 @@
-import { RaftError, type Member } from "@dt/raft";
+import { RaftError } from "@dt/raft";
 import { ServerError } from "../errors.ts";
 import type { ClusterStatus, NodeRow } from "./cluster-status.ts";
 
@@ -10,20 +10,12 @@ export function isKnown({ nodes }: ClusterStatus, nodeId: number): boolean {
   return nodes.some((each) => each.nodeId === nodeId);
 }
 
-/** Checks a node that is in no group. That is expected after a replacement, and otherwise means a wrong node id. */
-export function assertReplaced(
-  clusterStatus: ClusterStatus,
-  nodeId: number,
-  successor: Member | null,
-): void {
-  if (successor === null || !isKnown(clusterStatus, successor.nodeId)) {
-    throw notAMember(nodeId);
-  }
+export function invalidMembers(problem: string, options?: ErrorOptions): RaftError {
+  return new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems: [problem] }, options);
 }
 
 export function notAMember(nodeId: number): RaftError {
-  const problems = [`node ${nodeId}: not a member`];
-  return new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
+  return invalidMembers(`node ${nodeId}: not a member`);
 }
 
 /** Throws DT_RAFT_MEMBERS_INVALID if the zone has no node, which usually means a misspelled name. */
@@ -32,8 +24,7 @@ export function nodesInZone({ nodes }: ClusterStatus, zone: string): NodeRow[] {
   if (found.length === 0) {
     const known = [...new Set(nodes.flatMap((node) => node.zone ?? []))].join(", ");
     const hint = known === "" ? "set node.zone on the nodes" : `the zones are ${known}`;
-    const problems = [`no node is in zone ${JSON.stringify(zone)}: ${hint}`];
-    throw new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
+    throw invalidMembers(`no node is in zone ${JSON.stringify(zone)}: ${hint}`);
   }
   return found;
 }

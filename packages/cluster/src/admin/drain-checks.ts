@@ -1,7 +1,7 @@
 import { ServerError } from "../errors.ts";
 import { isReachable } from "./admin-errors.ts";
 import type { ClusterStatus, NodeRow } from "./cluster-status.ts";
-import { sparesWith } from "./fault-tolerance.ts";
+import { riskOfDeparture, sparesWith } from "./fault-tolerance.ts";
 
 /** Returns an error if the nodes may still lead a group that has a voter elsewhere. */
 export function checkDrained(
@@ -47,4 +47,16 @@ export function checkQuorums(
   return groupIds.length > 0
     ? new ServerError({ code: "DT_SERVER_QUORUM_NEEDED", groupIds })
     : null;
+}
+
+/** Returns an error if a group would lose its quorum when the node leaves the cluster. */
+export function checkDeparture(
+  clusterStatus: ClusterStatus,
+  nodeId: number,
+  successorId: number | null,
+): ServerError | null {
+  const { stopped } = riskOfDeparture(clusterStatus, nodeId, successorId);
+  return stopped.length === 0
+    ? null
+    : new ServerError({ code: "DT_SERVER_QUORUM_NEEDED", groupIds: stopped });
 }

@@ -35,7 +35,7 @@ export async function checkHeldBack(
   );
 }
 
-/** Drains a node. A command that succeeds must have ended each of its leaderships, and with `--require-quorum` no group may need it. */
+/** Drains a node. A command that succeeds must have ended each of its leaderships, and without `--no-require-quorum` no group may need it. */
 export async function checkDrain(cluster: Cluster, machine: Machine): Promise<void> {
   const leaderships = (): string[] =>
     groupsOn(cluster.machines)
@@ -46,7 +46,7 @@ export async function checkDrain(cluster: Cluster, machine: Machine): Promise<vo
   const hasSpare =
     groups[0].voters.length > 2 &&
     groups.every(({ voters, hasWitness }) => voters.length !== 2 || hasWitness);
-  const line = `cluster drain ${machine.nodeId} --yes ${hasSpare ? "--require-quorum" : ""}`;
+  const line = `cluster drain ${machine.nodeId} --yes ${hasSpare ? "" : "--no-require-quorum"}`;
   const drain = async (flags: string = ""): Promise<CommandResult> => {
     const ended = cluster.machines.flatMap(({ isUp, process }) => (isUp ? [] : process));
     const result = await cluster.dt(`${line} ${flags}`);

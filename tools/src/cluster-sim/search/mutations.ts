@@ -161,9 +161,9 @@ export const MUTATIONS: readonly Mutation[] = [
     id: "drain-succeeds-without-draining",
     patches: [
       {
-        file: "cli/cluster/nodes-command.js",
-        find: "mustFinish: true, requireQuorum",
-        replace: "",
+        file: "cluster/admin/drain-checks.js",
+        find: "problems.length > 0",
+        replace: "false",
       },
     ],
     failure: /^honesty: dt cluster drain succeeded/u,

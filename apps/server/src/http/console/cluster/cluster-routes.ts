@@ -1,5 +1,7 @@
 import { ClusterAdmin, CONFIG_GROUP_ID, type ClusterStatus } from "@dt/cluster";
 import {
+  checkDrained,
+  checkQuorums,
   failureDomains,
   askNodes,
   failedRolloutsOf,
@@ -69,7 +71,7 @@ async function administrate(
     case "balance":
       return { moves: await admin.balance({ isTrial: action.isTrial }) };
     case "drain":
-      await admin.drain(action.nodeId, action.ends, { mustFinish: true });
+      await admin.drain(action.nodeId, action.ends);
       break;
     case "transfer":
       await admin.transfer(action.groupId, action.leaderId);
@@ -176,6 +178,10 @@ async function showCluster(
   const { clusterStatus, nodes, groups } = reading;
   reading.managed ??= nodes.map((node) => ({
     ...node,
+    mayStop:
+      node.isDrained &&
+      (checkDrained(clusterStatus, [node.nodeId]) ?? checkQuorums(clusterStatus, [node.nodeId])) ===
+        null,
     absence: view(riskOfAbsence(clusterStatus, node.nodeId)),
     departure: view(riskOfDeparture(clusterStatus, node.nodeId, null)),
   }));

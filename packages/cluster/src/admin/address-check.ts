@@ -1,0 +1,43 @@
+import type { Member, RaftClient } from "@dt/raft";
+import { formatAddress } from "../address.ts";
+import { errorCode } from "../error-code.ts";
+import { ServerError } from "../errors.ts";
+import { invalidMembers } from "./admin-errors.ts";
+import { connectToNode } from "./node-reports.ts";
+
+/** A running node accepts a connection within this time. */
+const RESPONSE_MS = 2000;
+
+/**
+ * Checks the addresses that a membership change would store. Rejects with DT_SERVER_WRONG_NODE if another node responds at
+ * one, and with DT_RAFT_MEMBERS_INVALID if a member does not respond at its new address, which would cut it off.
+ * A new node may still be starting. The change itself waits for it.
+ */
+export async function checkAddresses(
+  raft: RaftClient,
+  members: readonly Member[],
+  wanted: readonly Member[],
+  timeoutMs: number,
+): Promise<void> {
+  const known = new Map(members.map((member) => [member.nodeId, formatAddress(member)]));
+  const check = async (node: Member): Promise<void> => {
+    const [before, address] = [known.get(node.nodeId), formatAddress(node)];
+    if (before === address) {
+      return;
+    }
+    try {
+      await connectToNode(raft, node, Math.min(timeoutMs, RESPONSE_MS));
+    } catch (cause) {
+      if (cause instanceof ServerError) {
+        throw cause;
+      }
+      if (before !== undefined) {
+        throw invalidMembers(
+          `node ${node.nodeId}: is a member at ${before}, and does not respond at ${address} (${errorCode(cause)}); start it there first`,
+          { cause },
+        );
+      }
+    }
+  };
+  await Promise.all(wanted.map(check));
+}
