@@ -118,8 +118,8 @@ backup:
   schedule: "0 3 * * *"
   # Required: an existing PersistentVolumeClaim for the files.
   claimName: ""
-  # The topics whose messages and jobs are included, separated by commas, or `all`.
-  messages: ""
+  # The topics whose messages and jobs are included, separated by commas, or `all`, or `none`.
+  messages: all
   # Older files are deleted after a successful backup.
   keepDays: 14
   resources:

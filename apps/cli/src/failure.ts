@@ -305,6 +305,8 @@ const ADVICE: Readonly<Record<string, string>> = {
     "start it with its existing number of nodes, or choose another directory with --data",
   DT_SERVER_RUNNING: "use that cluster, stop it first, or choose another directory with --data",
   DT_SERVER_CLUSTER_FILE: "repair the file, or choose another directory with --data",
+  DT_SERVER_BACKUP_INCOMPLETE:
+    "no file was written. With --data, pass more directories. To save the other groups, exclude these with --without",
   DT_SERVER_GROUP_EXISTS: "omit --id to get an unused id, or list the groups: dt cluster groups",
   DT_SERVER_GROUP_UNKNOWN: "list the groups: dt cluster groups",
   DT_SERVER_GROUP_PENDING:

@@ -39,7 +39,7 @@ export {
   type SavedHead,
 } from "./backup/snapshot-file.ts";
 export { isTransient } from "./backup/source-node.ts";
-export { saveStopped, UNREADABLE_GROUP } from "./backup/stopped-cluster.ts";
+export { saveStopped } from "./backup/stopped-cluster.ts";
 export type { WantedGroups } from "./backup/wanted-groups.ts";
 export { groupsIn, keepRestored, placeRestored, restoredValue } from "./backup/restored-groups.ts";
 export {

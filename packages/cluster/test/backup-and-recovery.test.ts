@@ -165,21 +165,15 @@ test("a backup fails if it cannot read a store, unless the group is excluded", a
   expect(await verifyBackup(file)).toMatchObject({ state: "incomplete" });
 });
 
-test("a backup of running nodes has the groups that take snapshots", async () => {
+test("a backup of running nodes has every group, also one that takes no snapshots", async () => {
   const { app, directory, members, file } = await usedCluster();
   const options = { endpoints: members, timeoutMs: TIMEOUT_MS };
-  await expect(saveBackup(file, options)).rejects.toMatchObject({
-    fault: { code: "DT_SERVER_BACKUP_INCOMPLETE", groups: [{ groupId: MEMORY }] },
-  });
-  await saveBackup(file, { ...options, without: ["memory"] });
+  await saveBackup(file, options);
   await app.stop();
   const next = await restored(file, join(directory, "new"), 1);
-  expect(await Promise.all(GROUPS.map((id) => next.increment(id)))).toEqual([
-    1,
-    WRITES + 1,
-    WRITES + 1,
-    WRITES + 1,
-  ]);
+  expect(await Promise.all(GROUPS.map((id) => next.increment(id)))).toEqual(
+    GROUPS.map(() => WRITES + 1),
+  );
 
   const second = { clusterId: "shop", nodeId: 2, members, dataDir: join(directory, "other") };
   const invalid = { code: "DT_SERVER_ARGUMENT" };

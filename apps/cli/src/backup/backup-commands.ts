@@ -8,19 +8,14 @@ import { outputOption } from "../output.ts";
 import { restoreCommand } from "./restore.ts";
 import { saveCommand } from "./save.ts";
 import { verifyCommand } from "./verify.ts";
-import { notes } from "../help-notes.ts";
 
 export function registerBackupCommands(program: Command, context: CliContext): void {
   const backup = program
     .command("backup")
     .description("back up a running or stopped cluster, and restore it as a new cluster");
   withConnectOptions(backup.command("save"))
-    .description("save all groups to one file, including every write acknowledged so far")
-    .addHelpText(
-      "after",
-      notes(
-        "With `--data`, exit code 1 can mean that the file was written, but some group has no readable replica.",
-      ),
+    .description(
+      "save all groups and messages to one file, including every write acknowledged so far",
     )
     .argument("<file>", "file to create; must not exist")
     .addOption(
@@ -37,15 +32,17 @@ export function registerBackupCommands(program: Command, context: CliContext): v
     )
     .option(
       "--messages <topics>",
-      "also save the messages of these topics, separated by commas, or all",
+      "topics whose messages and jobs are saved, separated by commas, or all, or none",
       splitList,
-      [],
+      ["all"],
     )
     .addOption(outputOption())
     .action((file, options) => saveCommand(context, file, options));
   backup
     .command("verify")
-    .description("check a backup as a restore would, and show what it contains and omits")
+    .description(
+      "check a backup as a restore would, and show what it contains; exits with 1 if it omits data that was not excluded",
+    )
     .argument("<file>", "file written by dt backup save")
     .addOption(outputOption())
     .action((file, options) => verifyCommand(context, file, options));

@@ -5,7 +5,6 @@ import {
   recordBackup,
   saveRunning,
   saveStopped,
-  UNREADABLE_GROUP,
   writeBackup,
   type SavedCluster,
   type WantedGroups,
@@ -14,7 +13,6 @@ import { offlineStore } from "@dt/service/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CallFailure } from "../client/call-failure.ts";
 import { type ConnectOptions, withCluster } from "../client/connect.ts";
-import { CliExit } from "../exit-code.ts";
 import { adviceOn, nameCall } from "../failure.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
 import { printOutput } from "../output.ts";
@@ -31,7 +29,7 @@ export interface SaveOptions extends ConnectOptions, WantedGroups {
 const ADVICE =
   "check the cluster with dt cluster status. If it has lost its majority, stop the nodes and save their data directories: dt backup save FILE --data DIR (dt snapshot save copies one group only)";
 
-/** Atomically saves all groups of a cluster to a file. Exits with 1 if a selected group is unreadable. */
+/** Atomically saves all groups of a cluster to a file. Leaves no file if a selected group cannot be saved. */
 export async function saveCommand(
   context: CliContext,
   file: string,
@@ -50,11 +48,11 @@ export async function saveCommand(
         `dt: the backup is valid, but the cluster's metrics may not show it: ${saved.notRecorded}\n`,
       );
     }
-    if (saved.leftOut.some(({ reason }) => reason === UNREADABLE_GROUP)) {
-      context.exitCode = CliExit.failed;
-    }
   } catch (error) {
-    if (
+    if (error instanceof CallFailure && nameCall(error.cause).code === "DT_RAFT_INCOMPLETE") {
+      context.advice =
+        "no file was written. To save the rest, list the other topics in --messages, or pass --messages none";
+    } else if (
       error instanceof CallFailure &&
       adviceOn(error.cause) === null &&
       isTransient(error.cause)
@@ -107,6 +105,6 @@ function describeMissing(saved: SavedBackup): string {
       topic === null || hasMessages ? [] : [topic],
     ),
   );
-  const advice = `messages; to include them, pass --messages ${[...topics].join(",")}`;
-  return describeOmissions("not in the backup", saved, topics.size === 0 ? [] : [advice]);
+  const line = `the messages of ${topics.size === 1 ? "topic" : "topics"} ${[...topics].join(", ")}`;
+  return describeOmissions("not in the backup", saved, topics.size === 0 ? [] : [line]);
 }

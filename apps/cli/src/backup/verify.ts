@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { verifyBackup, type VerifiedBackup } from "@dt/cluster";
 import type { CliContext } from "../cli-context.ts";
+import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable, type OutputOptions } from "../output.ts";
 import { print } from "../terminal.ts";
 import { backupOptions } from "./backup-options.ts";
@@ -8,12 +9,20 @@ import { describeOmissions, NEVER_SAVED } from "./omission-text.ts";
 
 /** Verifies a backup, and prints what it contains and omits. */
 export async function verifyCommand(
-  { terminal }: CliContext,
+  context: CliContext,
   file: string,
   { output }: OutputOptions,
 ): Promise<void> {
+  const { terminal } = context;
   const found = await verifyBackup(resolve(terminal.cwd, file), backupOptions(terminal, file));
   await print(terminal.stdout, output === "json" ? formatJson(found) : format(found));
+  if (found.hasUnwantedOmissions) {
+    await print(
+      terminal.stderr,
+      "dt: the file is intact and can be restored, but it omits data; take a new backup with dt backup save\n",
+    );
+    context.exitCode = CliExit.failed;
+  }
 }
 
 function format(found: VerifiedBackup): string {

@@ -13,7 +13,7 @@ import { startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";
 
 const ADVICE =
-  "a snapshot holds no messages and no jobs; to save all groups of a stopped cluster: dt backup save FILE --data DIR --messages all\n";
+  "a snapshot holds no messages and no jobs; to save all groups of a stopped cluster: dt backup save FILE --data DIR\n";
 
 interface SaveOptions {
   readonly group: number;

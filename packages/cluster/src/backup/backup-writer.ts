@@ -64,7 +64,7 @@ export interface SavedCluster {
 }
 
 /** Stored with each snapshot of a group. */
-export type HeadNotes = Pick<SavedHead, "hasOthers" | "warning" | "isReplayed">;
+export type HeadNotes = Pick<SavedHead, "hasOthers" | "hasAllSelected" | "warning" | "isReplayed">;
 
 /** Appends groups to a file that is open for appending. The config group comes first. */
 export class BackupWriter {

@@ -49,10 +49,10 @@ export async function saveRunning(
   const { head } = await copy(addresses, { groupId: CONFIG_GROUP_ID, withLog: false }, async () => {
     // The snapshot has been taken, so this list has every group that its metadata names.
     others = await findGroups(client, time.leftMs(), wanted);
-    return others.groups.length > 0 ? { hasOthers: true } : {};
+    return { hasAllSelected: true, ...(others.groups.length > 0 && { hasOthers: true }) };
   });
   const groups: SavedGroupSummary[] = [];
-  const failed: LeftOut[] = [];
+  const failed: Pick<LeftOut, "groupId" | "reason">[] = [];
   for (const group of others.groups) {
     time.renew();
     try {
@@ -64,11 +64,12 @@ export async function saveRunning(
       if (!(error instanceof RpcError) || error.remoteCode !== "DT_RAFT_NO_SNAPSHOTS") {
         throw error;
       }
-      const { groupId, kind, topic } = group;
-      failed.push({ groupId, kind, topic, reason: "it takes no snapshots" });
+      const reason =
+        "it takes no snapshots, and its node cannot send its whole log; stop the nodes and save their data directories";
+      failed.push({ groupId: group.groupId, reason });
     }
   }
-  return { head, groups, leftOut: [...others.leftOut, ...failed], warnings: [], failed };
+  return { head, groups, leftOut: others.leftOut, warnings: [], failed };
 }
 
 async function findGroups(

@@ -65,7 +65,7 @@ export interface SavedBackup extends Omissions {
 }
 
 /**
- * Saves all groups of a running or stopped cluster to a new file. A running cluster records the time. Leaves no file
+ * Saves all groups and messages of a running or stopped cluster to a new file. A running cluster records the time. Leaves no file
  * on failure. Rejects with DT_SERVER_BACKUP_INCOMPLETE if the state of a group cannot be saved; `without`
  * excludes such a group. Also rejects with DT_SERVER_BACKUP_FILE, DT_SERVER_ARGUMENT, DT_LOG_IN_USE,
  * DT_MQ_TOPIC_UNKNOWN and the errors of calls.
@@ -83,16 +83,8 @@ export async function saveBackup(file: string, options: SaveOptions): Promise<Sa
   if ((endpoints.length === 0) === (dataDirs.length === 0)) {
     throw argumentError("pass either `endpoints` or `dataDirs`");
   }
-  const write = (save: (writer: BackupWriter) => Promise<SavedCluster>): Promise<SavedBackup> =>
-    writeBackup(file, options, async (writer) => {
-      const saved = await save(writer);
-      if (saved.failed.length > 0) {
-        throw new ServerError({ code: "DT_SERVER_BACKUP_INCOMPLETE", groups: saved.failed });
-      }
-      return saved;
-    });
   if (dataDirs.length > 0) {
-    return write((writer) => saveStopped(writer, dataDirs, options));
+    return writeBackup(file, options, (writer) => saveStopped(writer, dataDirs, options));
   }
   const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, timeoutMs);
   await using client = new RaftClient({
@@ -105,13 +97,13 @@ export async function saveBackup(file: string, options: SaveOptions): Promise<Sa
     },
     timeoutMs,
   });
-  const saved = await write((writer) =>
+  const saved = await writeBackup(file, options, (writer) =>
     saveRunning(writer, { client, addresses: endpoints, time: new TimeLimit(timeoutMs) }, options),
   );
   return { ...saved, ...(await recordBackup(client)) };
 }
 
-/** Atomically creates a file with the groups that `save` writes. */
+/** Atomically creates a file with the groups that `save` writes. Rejects with DT_SERVER_BACKUP_INCOMPLETE if one has failed. */
 export async function writeBackup(
   path: string,
   options: BackupOptions,
@@ -123,7 +115,10 @@ export async function writeBackup(
   });
   try {
     const writer = new BackupWriter(handle, options.progress ?? NO_PROGRESS);
-    const { head, groups, leftOut, warnings } = await save(writer);
+    const { head, groups, leftOut, warnings, failed } = await save(writer);
+    if (failed.length > 0) {
+      throw new ServerError({ code: "DT_SERVER_BACKUP_INCOMPLETE", groups: failed });
+    }
     await writer.end();
     await rename(unfinished, path);
     await nodeFileSystem.syncDirectory(dirname(path));

@@ -12,8 +12,8 @@ import { fileError } from "../errors.ts";
  * file then ends with the end magic, the number of parts (4) and the CRC of both (4).
  *
  * A group that keeps its data in its log has several snapshots, with log records between them in
- * parts that have a different magic. Log records may also follow the newest snapshot of a group whose
- * stopped replica was not replayed. That snapshot has the index 0 and no content if the log starts at index 1.
+ * parts that have a different magic. Log records may also follow the newest snapshot of a group that
+ * takes no snapshots, or whose stopped replica was not replayed. That snapshot has the index 0 and no content if the log starts at index 1.
  * A first snapshot with the id `log-start` has no content, and only marks where the log starts.
  */
 const MAGIC = Buffer.from("DTSNAPF1", "latin1");
@@ -30,6 +30,8 @@ export interface SavedHead {
   readonly origin?: SavedOrigin | undefined;
   /** Snapshots of other groups follow. */
   readonly hasOthers?: boolean | undefined;
+  /** The file omits only what its author has excluded. Absent in a snapshot file, and in backups of 0.6.0 or earlier. */
+  readonly hasAllSelected?: boolean | undefined;
   /** Why the group may lack acknowledged writes. */
   readonly warning?: string | undefined;
   /** The snapshot was built from a stopped node's log, and may include uncommitted entries. */
@@ -168,11 +170,11 @@ async function readPart(handle: FileHandle, path: string, at: number): Promise<S
 }
 
 function toHead(bytes: Buffer): SavedHead {
-  const { groupId, membership, origin, hasOthers, warning, isReplayed, ...rest } = JSON.parse(
-    bytes.toString(),
-  ) as Omit<SnapshotMeta, "membership"> & Omit<SavedHead, "meta"> & { membership: string };
+  const { groupId, membership, origin, hasOthers, hasAllSelected, warning, isReplayed, ...rest } =
+    JSON.parse(bytes.toString()) as Omit<SnapshotMeta, "membership"> &
+      Omit<SavedHead, "meta"> & { membership: string };
   const meta = { ...rest, membership: Buffer.from(membership, "base64") };
-  return { groupId, meta, origin, hasOthers, warning, isReplayed };
+  return { groupId, meta, origin, hasOthers, hasAllSelected, warning, isReplayed };
 }
 
 /** The parts of one group in a file. */

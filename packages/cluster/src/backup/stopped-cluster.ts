@@ -20,7 +20,7 @@ import { partsOf } from "./source-node.ts";
 import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-groups.ts";
 
 /** The reason reported for a selected group that could not be saved. */
-export const UNREADABLE_GROUP = "none of the directories has a replica that dt can read";
+const UNREADABLE_GROUP = "none of the directories has a replica that dt can read";
 
 interface StoppedNode {
   readonly data: DataDirectory;
@@ -116,7 +116,6 @@ class StoppedCluster {
       const written = await this.#saveGroup(group);
       if (written === null) {
         this.#failed.add(group.groupId);
-        leftOut.push({ ...nameGroup(group.groupId, group.entry), reason: UNREADABLE_GROUP });
       } else {
         groups.push(reportGroup(group, group.withLog, written));
       }
@@ -186,7 +185,12 @@ class StoppedCluster {
     for (let best; (best = await this.#newest(group, usable)) !== null;) {
       const { replica, backup } = best;
       const warning = possibleLoss(group, backup, replicas);
-      const notes = { isReplayed: true, warning, hasOthers: hasOthers(backup) };
+      const notes = {
+        isReplayed: true,
+        warning,
+        hasOthers: hasOthers(backup),
+        ...(groupId === CONFIG_GROUP_ID && { hasAllSelected: true }),
+      };
       try {
         const parts = partsOf(replica.parts(backup, withLog));
         const written = await this.#writer.write(groupId, parts, () => notes);

@@ -1,5 +1,5 @@
 import { warnOfUnknown } from "@dt/codec/internal";
-import type { Omissions } from "./omissions.ts";
+import { UNKNOWN_GROUP, type Omissions } from "./omissions.ts";
 import { groupsIn } from "./restored-groups.ts";
 import { scanBackup, type BackupOptions, type BackupScan } from "./scan.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
@@ -23,7 +23,9 @@ export interface VerifiedBackup extends Omissions {
     readonly messages: number | null;
     readonly bytes: number;
   }[];
-  /** `incomplete` if a group is missing or may lack acknowledged writes. */
+  /** A group or messages are missing, and the file does not record that they were excluded on purpose. */
+  readonly hasUnwantedOmissions: boolean;
+  /** `incomplete` for an unwanted omission, and if a group is missing or may lack acknowledged writes. */
   readonly state: "good" | "incomplete";
 }
 
@@ -38,7 +40,11 @@ export async function verifyBackup(
 }
 
 function describe({ first, others, omissions }: BackupScan): VerifiedBackup {
-  const { meta, origin } = first.saved.newest.head;
+  const { meta, origin, hasAllSelected = false } = first.saved.newest.head;
+  const { leftOut, leftOutMessages, warnings } = omissions;
+  const hasUnwantedOmissions =
+    !hasAllSelected &&
+    (leftOutMessages.length > 0 || leftOut.some(({ reason }) => reason !== UNKNOWN_GROUP));
   const entries = groupsIn(first.tree.directory);
   return {
     cluster: origin?.clusterId ?? "",
@@ -56,7 +62,8 @@ function describe({ first, others, omissions }: BackupScan): VerifiedBackup {
       messages: partition?.messages ?? null,
       bytes: parts.reduce((sum, { byteLength }) => sum + byteLength, 0),
     })),
-    state: omissions.leftOut.length + omissions.warnings.length === 0 ? "good" : "incomplete",
+    hasUnwantedOmissions,
+    state: hasUnwantedOmissions || leftOut.length + warnings.length > 0 ? "incomplete" : "good",
     ...omissions,
   };
 }

@@ -6,7 +6,7 @@ import type { NamedGroup, LeftOut } from "./omissions.ts";
 export interface WantedGroups extends OfflineOptions {
   /** Groups to exclude, by id or kind. */
   readonly without?: readonly (number | string)[] | undefined;
-  /** Topics whose messages are saved, or `["all"]`. Default: none. */
+  /** Topics whose messages are saved, or `["none"]`. Default: `["all"]`. */
   readonly messages?: readonly string[] | undefined;
 }
 
@@ -17,6 +17,7 @@ export interface ChosenGroups<G extends NamedGroup> {
 }
 
 const ALL_TOPICS = "all";
+const NO_TOPICS = "none";
 
 /** Applies `without` and `messages`. Throws DT_MQ_TOPIC_UNKNOWN for a name that is not among `topics`. */
 export function chooseGroups<G extends NamedGroup>(
@@ -24,8 +25,8 @@ export function chooseGroups<G extends NamedGroup>(
   topics: readonly (string | null)[],
   wanted: WantedGroups,
 ): ChosenGroups<G> {
-  const { without = [], messages = [] } = wanted;
-  const unknown = messages.find((name) => name !== ALL_TOPICS && !topics.includes(name));
+  const { without = [], messages = [ALL_TOPICS] } = wanted;
+  const unknown = messages.find((name) => ![ALL_TOPICS, NO_TOPICS, ...topics].includes(name));
   if (unknown !== undefined) {
     throw requireQueue(wanted).unknownTopic(unknown);
   }
@@ -35,7 +36,7 @@ export function chooseGroups<G extends NamedGroup>(
     requireQueue(wanted);
   }
   const hasMessages = ({ topic }: G): boolean =>
-    topic !== null && (messages.includes(topic) || messages.includes(ALL_TOPICS));
+    messages.includes(ALL_TOPICS) || (topic !== null && messages.includes(topic));
   return {
     groups: all
       .filter((group) => !isExcluded(group))

@@ -33,10 +33,7 @@ export async function saveBackup(cluster: Cluster, isOffline: boolean): Promise<
     }
   }
   const startMs = world.nowMs;
-  await cluster.complete(
-    `backup save ${file} --messages all ${flags.join(" ")}`,
-    /already exists/u,
-  );
+  await cluster.complete(`backup save ${file} ${flags.join(" ")}`, /already exists/u);
   const { state, leftOut } = await verify(cluster, file, committed);
   if (state !== "good") {
     throw new Violation(
@@ -51,7 +48,7 @@ export async function saveBackup(cluster: Cluster, isOffline: boolean): Promise<
 /** Saves a backup through one node, once. If that succeeds, the file must be current. */
 export async function tryBackup(cluster: Cluster, { endpoint }: Machine): Promise<void> {
   const [file, committed] = [`/tmp/backup-${cluster.world.nextId()}`, replicasOn(cluster.machines)];
-  if ((await cluster.dt(`backup save ${file} --messages all --endpoints ${endpoint}`)).code === 0) {
+  if ((await cluster.dt(`backup save ${file} --endpoints ${endpoint}`)).code === 0) {
     await verify(cluster, file, committed);
   }
 }
