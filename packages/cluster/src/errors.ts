@@ -146,13 +146,13 @@ export type ServerFault =
    */
   | { readonly code: "DT_SERVER_DRAIN_PENDING"; readonly problems: readonly string[] }
   /**
-   * Groups would have no quorum without the nodes to be drained.
+   * Groups would have no quorum without the nodes to be drained, removed or replaced.
    * Remedy: Start or add other replicas of those groups, and retry.
    */
   | { readonly code: "DT_SERVER_QUORUM_NEEDED"; readonly groupIds: readonly number[] }
   /**
-   * Another node responds at a member's address. The request was not sent.
-   * Remedy: Check the DNS record, and retry.
+   * Another node responds at a member's address, or at the one given for it. The request was not sent.
+   * Remedy: Check the id, the address and its DNS record, and retry.
    */
   | {
       readonly code: "DT_SERVER_WRONG_NODE";
@@ -308,7 +308,7 @@ function describe(fault: ServerFault, cause: unknown): string {
     case "DT_SERVER_WRONG_NODE":
       return `node ${fault.found} responds at ${fault.address}, the address of node ${fault.nodeId}`;
     case "DT_SERVER_QUORUM_NEEDED":
-      return `a stop would leave these groups without a quorum: ${fault.groupIds.join(", ")}`;
+      return `these groups would be left without a quorum: ${fault.groupIds.join(", ")}`;
     case "DT_SERVER_NODES_AWAY":
       return fault.nodes.map(({ nodeId, reason }) => `node ${nodeId}: ${reason}`).join("; ");
     case "DT_SERVER_GROUP_KIND":
