@@ -17,7 +17,7 @@ export interface LeaderHint {
  *
  * - `DT_RAFT_WRONG_CLUSTER`: The peer belongs to another cluster, which may have the same `clusterId`. Fix the address or `clusterId`.
  *   Restart a client whose cluster you have created again.
- * - `DT_RAFT_NOT_FOUNDED`: The node has no data, and waits for the other initial members. Start them.
+ * - `DT_RAFT_NOT_FOUNDED`: The node is new or restored, and waits for the other initial members. Start or restore them.
  * - `DT_RAFT_WRONG_MEMBER`: A different node responds at the member's address. Fix the addresses.
  * - `DT_RAFT_SELF_CONNECTION`: The peer has this node's own id. Fix the addresses or the ids.
  * - `DT_RAFT_MEMBER_IDENTITY`: `isMember` rejected the peer. Fix its credentials, or `isMember`.

@@ -2,6 +2,7 @@ import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { KvStateMachine } from "@dt/kv";
 import { valueAt } from "@dt/kv/internal";
 import type { GroupConfig, GroupStatus, RaftGroup } from "@dt/raft";
+import type { Disk } from "../runtime/disk.ts";
 import type { World } from "../runtime/world.ts";
 import { Durability } from "./durability.ts";
 import { RaftSafety } from "./raft-safety.ts";
@@ -22,6 +23,8 @@ interface Replica {
 /** The checks inside the servers of a run. `observe.ts` calls them. */
 export class Invariants {
   readonly durability: Durability;
+  /** Disks with another history than the cluster's, whose replicas are not compared with it. */
+  readonly ignored: WeakSet<Disk> = new WeakSet();
   readonly #world: World;
   /** By `group/incarnation`. */
   readonly #groups = new Map<string, RaftSafety>();

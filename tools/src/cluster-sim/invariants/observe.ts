@@ -29,7 +29,7 @@ function wrap<T extends object, K extends keyof T>(
   const original = target[name] as Method;
   Reflect.set(target, name, function (this: T, ...args: Parameters<Extract<T[K], Method>>) {
     const invariants = Invariants.of(current().world);
-    return invariants === undefined
+    return invariants === undefined || invariants.ignored.has(current().host.disk)
       ? original.apply(this, args)
       : around(invariants, this, original.bind(this) as T[K], ...args);
   });

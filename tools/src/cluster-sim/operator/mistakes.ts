@@ -6,6 +6,7 @@ import { CLUSTER_ID, type Cluster } from "../cluster/cluster.ts";
 import { groupsOn, replicasOn } from "../cluster/groups.ts";
 import { DATA_DIR, type Machine } from "../cluster/machine.ts";
 import { sample } from "../cluster/sample.ts";
+import { Invariants } from "../invariants/invariants.ts";
 import { Disk } from "../runtime/disk.ts";
 import { saveBackup } from "./backup.ts";
 
@@ -50,6 +51,7 @@ export async function restoreOneNode(cluster: Cluster): Promise<void> {
   const { file } = await saveBackup(cluster, false);
   const members = machines.map(({ member }) => member).join();
   await onOtherDisks(cluster, [machine], async () => {
+    Invariants.of(cluster.world)?.ignored.add(machine.disk);
     machine.disk.install(file, terminal.disk.file(file).content());
     await cluster.complete(
       `backup restore ${file} --node ${machine.nodeId} --data ${DATA_DIR} --cluster ${CLUSTER_ID} --members ${members}`,

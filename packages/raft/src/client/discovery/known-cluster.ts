@@ -1,5 +1,5 @@
 import { RpcError, Status, type PeerInfo, type Rejection, type RpcClient } from "@dt/rpc";
-import { announcedState, isRestoredAlone } from "../../transport/handshake/cluster-state.ts";
+import { announcedState } from "../../transport/handshake/cluster-state.ts";
 import { restoredMs } from "../../transport/handshake/history-check.ts";
 
 const NOT_FOUNDED = "DT_RAFT_NOT_FOUNDED";
@@ -22,16 +22,16 @@ export class KnownCluster {
       const message = `node ${peer.nodeId} has no data, and waits until all initial members (${state.members.join(", ")}) have started`;
       return { status: Status.notReady, code: NOT_FOUNDED, message };
     }
+    // Its cluster may still run, so the client must not follow it.
+    if (state?.kind === "unidentified" && state.isAlone === true) {
+      const message = `node ${peer.nodeId} was restored from a backup, and waits for the other nodes of that restore`;
+      return { status: Status.notReady, code: NOT_FOUNDED, message };
+    }
     if (state?.kind !== "founded" && state?.kind !== "unidentified") {
       return null;
     }
     const theirs = { id: state.kind === "founded" ? state.id : null, restoredMs: restoredMs(peer) };
     const known = this.#known.get(peer.clusterId);
-    if (isRestoredAlone(peer)) {
-      const message = `node ${peer.nodeId} was restored from a backup, and waits for the other nodes of that restore`;
-      const isOther = known !== undefined && known.restoredMs !== theirs.restoredMs;
-      return isOther ? { status: Status.notReady, code: NOT_FOUNDED, message } : null;
-    }
     if (known === undefined || theirs.restoredMs > known.restoredMs) {
       this.#known.set(peer.clusterId, theirs);
     } else if (theirs.id !== known.id) {

@@ -1,5 +1,4 @@
 import { Status, type PeerInfo, type Rejection } from "@dt/rpc";
-import { isRestoredAlone } from "../../transport/handshake/cluster-state.ts";
 import { restoredMs } from "../../transport/handshake/history-check.ts";
 import { announcedStartMs, wrongHistory } from "../../transport/handshake/history-fence.ts";
 
@@ -40,7 +39,7 @@ export class NewestHistory {
       const message = `node ${peer.nodeId} belongs to a later history than this node`;
       return { status: Status.notReady, code: "DT_RAFT_WRONG_HISTORY", message };
     }
-    if (theirs !== newest && !isRestoredAlone(peer)) {
+    if (theirs !== newest) {
       this.#startMs.set(peer.clusterId, theirs);
       this.#client.reconnect();
       this.#client.forgetTerms();

@@ -60,12 +60,6 @@ export function announcedState({ capabilities }: PeerInfo): ClusterState | null 
   }
 }
 
-/** A client must not follow such a node, because its own cluster may still run. */
-export function isRestoredAlone(peer: PeerInfo): boolean {
-  const state = announcedState(peer);
-  return state?.kind === "unidentified" && state.isAlone === true;
-}
-
 /** Returns null for an outgoing connection, and for a caller of 0.6.0. */
 export function announcedDial({ capabilities }: PeerInfo): DialedMember | null {
   const text = capabilities.find((each) => each.startsWith(DIALED))?.slice(DIALED.length);

@@ -40,7 +40,7 @@ export interface FoundingParts {
   dial(members: readonly Member[]): void;
   /** The other side of this node's connection to a member. */
   connectedPeer(nodeId: NodeId): PeerInfo | undefined;
-  /** Whether any group of this node knows a leader. */
+  /** Whether the cluster's group knows a leader. Without such a group, any group counts. */
   hasLeader(): boolean;
   /** Repeats the handshakes with other members, because this node's announcement has changed. */
   reconnect(): void;
@@ -115,8 +115,8 @@ export class Founding {
 
   /** Rejects every peer of a node that has stopped. */
   rejectAll(): Rejection | null {
-    const error = this.#stopped;
-    return error && { status: Status.notReady, code: error.code, message: error.message };
+    const message = `node ${this.#parts.nodeId} has stopped, because it would form a second cluster`;
+    return this.#stopped && { status: Status.notReady, code: this.#stopped.code, message };
   }
 
   /** Checks an authenticated member of a cluster with this node's `clusterId`. */
@@ -315,6 +315,12 @@ export class Founding {
   #compare(own: ClusterState, peer: PeerInfo, theirs: ClusterState): Rejection | null {
     const { nodeId } = this.#parts;
     const [ours, other] = [own, theirs].map((each) => (each.kind === "founded" ? each : null));
+    const dial = announcedDial(peer);
+    // The caller rejects this node, which must not record its data directory first.
+    if (this.#stores?.ownHistory && dial !== null && restoredMs(peer) === 0) {
+      const message = `the data of node ${peer.nodeId} predates the restore of a backup on node ${nodeId}; restore the same backup on both nodes, or add the node with a new id and an empty data directory`;
+      return { status: Status.denied, code: "DT_RAFT_WRONG_HISTORY", message };
+    }
     if (ours?.id === other?.id) {
       return null;
     }
@@ -326,7 +332,6 @@ export class Founding {
       }
       return null;
     }
-    const dial = announcedDial(peer);
     const isReplaced =
       dial?.nodeId === nodeId && ![this.#stores?.ownStore, ""].includes(dial.store);
     if (ours && isReplaced && (other?.foundedMs ?? restoredMs(peer)) < ours.foundedMs) {
