@@ -20,17 +20,17 @@ x-node: &node
 services:
   dt-1:
     <<: *node
-    environment: { DT_NODE_ID: "1" }
+    environment: { DT_NODE_ID: "1", DT_INSECURE: "1" }
     ports: ["127.0.0.1:7001:7001", "127.0.0.1:9101:9101"]
     volumes: ["data-1:/var/lib/dt"]
   dt-2:
     <<: *node
-    environment: { DT_NODE_ID: "2" }
+    environment: { DT_NODE_ID: "2", DT_INSECURE: "1" }
     ports: ["127.0.0.1:7002:7001", "127.0.0.1:9102:9101"]
     volumes: ["data-2:/var/lib/dt"]
   dt-3:
     <<: *node
-    environment: { DT_NODE_ID: "3" }
+    environment: { DT_NODE_ID: "3", DT_INSECURE: "1" }
     ports: ["127.0.0.1:7003:7001", "127.0.0.1:9103:9101"]
     volumes: ["data-3:/var/lib/dt"]
 

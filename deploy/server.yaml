@@ -1,5 +1,5 @@
 # The default configuration of the container image: one node without TLS or logins, for trying dt.
-# Mount your own file at /etc/dt/server.yaml.
+# It starts only with DT_INSECURE=1. Mount your own file at /etc/dt/server.yaml.
 cluster:
   id: dt
   members:

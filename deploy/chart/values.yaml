@@ -15,7 +15,7 @@ commonLabels: {}
 podLabels: {}
 
 # The number of nodes. Before you lower it, run `dt cluster remove` for the last nodes.
-# To raise it again with their old volumes, set config.node.rejoin to true.
+# If you raise it again, those pods set their old data aside and join as new nodes.
 replicas: 3
 # The number of nodes that create the cluster. Never change it after the install.
 initialMembers: 3
@@ -27,18 +27,21 @@ maintenance: false
 # to be deleted together.
 tls:
   # Enables TLS on all ports. The Secret needs tls.crt, tls.key and ca.crt, as cert-manager writes them.
-  # The certificate must cover *.NAME.NAMESPACE.svc and NAME-client.NAMESPACE.svc.
-  # Also cover NAME-all.NAMESPACE.svc, at which pods with empty volumes look for their cluster before they create one.
+  # The certificate must cover *.NAME.NAMESPACE.svc, NAME-client.NAMESPACE.svc and NAME-all.NAMESPACE.svc.
+  # A pod with an empty volume looks for its cluster at the last name, and waits if it cannot verify that name.
   secretName: ""
 
 auth:
-  # Enables logins. The Secret needs `users`, with lines from `dt auth secret`. The nodes log in to each other as the
-  # user `node`, whose password is in the key `node.password`.
+  # Required unless `insecure` is set. The Secret needs `users`, with lines from `dt auth secret`. The nodes log in to
+  # each other as the user `node`, whose password is in the key `node.password`.
   secretName: ""
   # Also accept the tokens in the Secret's key `tokens`, with lines from `dt auth token`.
   tokens: false
   # The administrators, in addition to the nodes.
   admins: ["scram:admin"]
+
+# Runs without logins. Every pod that reaches the nodes can then read and change all data.
+insecure: false
 
 zones:
   # The pod label that names the zone. Kubernetes 1.35 and later copy this one from the host.

@@ -14,7 +14,7 @@ const RESTART = 'restart() { kill "$(cat node-$1.pid)"; wait "$(cat node-$1.pid)
 const WRITE = "dt kv put checked yes --timeout 60000";
 const AS_CI = "env -u DT_USER -u DT_PASSWORD_FILE dt auth can-i read app --token-file ci.token";
 
-/** Runs before the page stops the nodes. A reload does not affect open connections, so these steps open new ones. */
+/** Runs before the page stops the nodes. New certificates do not affect open connections, so these steps open new ones. */
 const AFTER_ROTATION = [
   shell("fails", "grep 'reload failed' node-*.log"),
   shell("fails", "dt kv get app/db/host --tls-ca ca-1.crt"),

@@ -58,7 +58,6 @@ it("grants, shows and revokes a user's permissions on keys", async () => {
   expect(added).toMatchObject({ code: 0, stdout: "done\n" });
   expect(added.stderr).toMatch(/^dt: warning: role ops does not exist[^\n]*\n$/u);
   expect(await run("root", "auth user scram:alice --remove ops")).toBe("done\n");
-  expect(await run("root", "auth enable")).toBe("done\n");
   expect(await run("root", "auth enable")).toBe("no change\n");
   expect(await run("root", "auth role")).toBe(
     "ROLE  RIGHT  PREFIX  GROUP\ndev   write  app/db  1\n",
@@ -87,7 +86,21 @@ it("grants, shows and revokes a user's permissions on keys", async () => {
   expect(await run("alice", "auth can-i write orders")).toMatch("no: ");
   expect(await run("root", "auth revoke dev app/db")).toBe("done\n");
   expect(await run("alice", "kv get app/db/host")).toMatch(/^1 dt: DT_KV_DENIED: /u);
+  expect(await run("root", "cluster status")).not.toContain("not enforced");
   expect(await run("root", "auth disable")).toBe("done\n");
+  for (const line of [
+    "auth grant dev read app/more",
+    "auth user scram:alice --add dev",
+    "cluster status",
+  ]) {
+    const env = {
+      DT_ENDPOINTS: cluster.endpoints,
+      DT_USER: "root",
+      DT_PASSWORD_FILE: "root.password",
+    };
+    const { stdout, stderr } = await dt(line.split(" "), { cwd: directory, env });
+    expect(stdout + stderr).toContain("permissions are not enforced");
+  }
   expect(await run("root", "auth quota app --keys 1")).toBe("done\n");
   expect(await run("root", "auth quota")).toBe(
     "PREFIX  KEYS  BYTES  GROUP\napp     1     any    1\n",

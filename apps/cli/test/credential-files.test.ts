@@ -54,7 +54,7 @@ describe("a credential file without usable content", () => {
         node: { id: 1 },
         dataDir: "data",
         tls: { certFile: "node.crt", keyFile: "node.key", caFile: "ca.crt" },
-        auth: { usersFile: "users", tokensFile: "tokens" },
+        auth: { usersFile: "users", tokensFile: "tokens", admins: ["scram:alice"] },
       }),
     );
     const check = new DtProcess(["server", "--config", config, "--check"]);
@@ -78,7 +78,12 @@ describe("a credential file without usable content", () => {
         cluster: { id: "c", members: [{ id: 1, host: "127.0.0.1", port: 9 }] },
         node: { id: 1 },
         dataDir: "data",
-        auth: { usersFile: "users", tokensFile: "tokens", anonymous: true },
+        auth: {
+          usersFile: "users",
+          tokensFile: "tokens",
+          anonymous: true,
+          admins: ["scram:alice"],
+        },
       }),
     );
     const check = new DtProcess(["server", "--config", config, "--check"]);
@@ -128,7 +133,7 @@ it("a node warns before its certificate expires, and keeps its credentials if SI
     readyTimeoutMs: PATIENCE_MS,
     settings: {
       tls: { certFile: file("node.crt"), keyFile: file("node.key"), caFile: file("ca.crt") },
-      auth: { usersFile: file("users") },
+      auth: { usersFile: file("users"), admins: ["scram:alice"] },
     },
     connect: { tls: { ca: authority.cert }, auth: scramCredentials("alice", "wonderland") },
   });

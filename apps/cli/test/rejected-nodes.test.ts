@@ -32,7 +32,13 @@ beforeAll(async () => {
     nodeCount: 3,
     settings: {
       ...QUICK,
-      auth: { usersFile: users, anonymous: true, self, members: ["scram:node"] },
+      auth: {
+        usersFile: users,
+        anonymous: true,
+        self,
+        members: ["scram:node"],
+        admins: ["scram:node"],
+      },
     },
   });
   rejected = cluster.nodes[2] as ClusterNode;

@@ -9,6 +9,7 @@ import { offlineStore } from "@dt/service/internal";
 import type { Logger } from "pino";
 import { pickKnown } from "@dt/codec/internal";
 import { seedSearch } from "./bootstrap/discovery.ts";
+import { withBindableHosts } from "./config/dual-stack.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ClientAccess } from "./endpoints/client-access.ts";
 import { Endpoints } from "./endpoints/endpoints.ts";
@@ -31,7 +32,7 @@ export interface ServerDeps {
 /** A running server. */
 export interface RunningServer {
   readonly port: number;
-  /** Reloads certificates, users and tokens for new connections. Throws DT_SERVER_CONFIG and then changes nothing. */
+  /** Reloads certificates, users and tokens, and ends revoked logins. Throws DT_SERVER_CONFIG and then changes nothing. */
   reloadSecurity(): void;
   /**
    * Rejects new requests, completes pending ones, syncs, and releases all resources. Idempotent.
@@ -45,12 +46,13 @@ export interface RunningServer {
  * DT_SERVER_START and leaves nothing open.
  */
 export async function startServer(
-  given: ServerConfig,
+  configured: ServerConfig,
   logger: Logger,
   onGroupFailed: (error: RaftError) => void,
   deps: ServerDeps = {},
   restart?: () => void,
 ): Promise<RunningServer> {
+  const given = await withBindableHosts(configured);
   memoryBudget.limitBytes = given.memoryBudgetBytes ?? memoryBudget.limitBytes;
   treeMemory.limitBytes = given.treeMemoryBytes ?? treeMemory.limitBytes;
   const { reloadEveryMs = 0 } = given;
@@ -98,7 +100,7 @@ export async function startServer(
         onFailed: onGroupFailed,
         recovery: restart && { queue: offlineQueue, offlineStore, restart },
         async beforeOpen(starting) {
-          security.useAcl(starting.guard, starting.denials);
+          security.logDenials(starting.denials);
           // Probes get a response while a long log is read.
           await startStep(ExitCode.listen, "cannot listen for HTTP", () => http?.listen(starting));
         },
@@ -138,7 +140,7 @@ export async function startServer(
     files?.start(reloadEveryMs, reloadSecurity);
     return {
       port,
-      reloadSecurity,
+      reloadSecurity: () => (files === null ? reloadSecurity() : files.reloadNow(reloadSecurity)),
       close(): Promise<void> {
         watch.close();
         files?.close();

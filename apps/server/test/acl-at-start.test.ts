@@ -14,6 +14,7 @@ it("a node that has seen no leader since it started does not authorize requests 
     usersFile: "users",
     self: { user: "node", passwordFile: "password" },
     members: ["scram:node"],
+    admins: ["scram:node"],
   };
   const [node] = await startNodes(3, 1, { auth, http: { api: true } }, directory);
   const headers = { Authorization: `Basic ${Buffer.from("alice:password").toString("base64")}` };

@@ -29,7 +29,7 @@ test("a node reloads the files of a replaced directory link, and ignores half-wr
     1,
     {
       tls: { certFile: "files/cert", keyFile: "files/key", caFile: "files/cert" },
-      auth: { usersFile: "files/users" },
+      auth: { usersFile: "files/users", admins: ["scram:ann"] },
       reload: { everySeconds: 1 },
     },
     directory,

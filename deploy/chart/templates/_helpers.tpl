@@ -113,12 +113,12 @@ cluster:
     {{- range until (int .Values.initialMembers) }}
     - { id: {{ add1 . }}, host: {{ $name }}-{{ . }}.{{ $domain }}, port: 7001 }
     {{- end }}
-node: { id: auto }
+node: { id: auto, rejoin: true }
 advertise: { host: "${POD_NAME}.{{ $domain }}", port: 7001 }
-listen: { host: 0.0.0.0, port: 7001 }
+listen: { host: "::", port: 7001 }
 dataDir: /var/lib/dt/data
 http:
-  listen: { host: 0.0.0.0, port: 9101 }
+  listen: { host: "::", port: 9101 }
   api: {{ or .Values.http.api .Values.http.console }}
   console: {{ .Values.http.console }}
   allowedHosts:
@@ -135,10 +135,9 @@ http:
 {{- $value := index $.Values $protocol }}
 {{- if $value.enabled }}
 {{ $protocol }}:
-  listen: { host: 0.0.0.0, port: {{ $value.port }} }
+  listen: { host: "::", port: {{ $value.port }} }
 {{- end }}
 {{- end }}
-reload: { everySeconds: 10 }
 {{- if .Values.tls.secretName }}
 tls:
   certFile: /etc/dt-tls/tls.crt

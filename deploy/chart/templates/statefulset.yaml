@@ -2,6 +2,9 @@
 {{- if and .Release.IsInstall (lt (int .Values.replicas) (int .Values.initialMembers)) }}
 {{- fail "replicas must be at least initialMembers, because a new cluster waits for all initial members" }}
 {{- end }}
+{{- if not (or .Values.auth.secretName .Values.insecure .Values.config.auth (eq (dig "tls" "clientCertificates" "" .Values.config) "required")) }}
+{{- fail "set auth.secretName to enable logins, or insecure=true to let every pod read and change all data" }}
+{{- end }}
 {{- $scheme := empty .Values.tls.secretName | ternary "HTTP" "HTTPS" }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -59,6 +62,9 @@ spec:
                 fieldRef: { fieldPath: spec.nodeName }
             - name: DT_CLUSTER_SEED
               value: {{ include "dt.name" . }}-all{{ regexFind "[.].*" (include "dt.domain" .) }}:7001
+            {{- if .Values.insecure }}
+            - { name: DT_INSECURE, value: "1" }
+            {{- end }}
             # These variables configure the dt command, for preStop and `kubectl exec`.
             - { name: DT_ENDPOINTS, value: "$(POD_NAME).{{ include "dt.domain" . }}:7001" }
             {{- with include "dt.login" . | trim }}{{ nindent 12 . }}{{ end }}

@@ -1,5 +1,6 @@
 import { CodedError, messageOf } from "@dt/codec/internal";
 import { LogError } from "@dt/raft-log-file";
+import { isOutOfSpace } from "@dt/raft-log-file/internal";
 import { describeExitCode, ExitCode } from "./exit-code.ts";
 
 /** One error in a configuration. */
@@ -248,13 +249,24 @@ export async function startStep<T>(
   try {
     return await run();
   } catch (cause) {
-    // Files of another node or group mean a wrong data directory, whichever step finds them.
-    const isForeign = cause instanceof LogError && cause.code === "DT_LOG_FOREIGN_FILE";
     throw new ServerError(
-      { code: "DT_SERVER_START", exitCode: isForeign ? ExitCode.dataDirectory : exitCode, action },
+      { code: "DT_SERVER_START", exitCode: exitCodeOf(cause, exitCode), action },
       { cause },
     );
   }
+}
+
+function exitCodeOf(cause: unknown, ofStep: ExitCode): ExitCode {
+  // Files of another node or group mean a wrong data directory, whichever step finds them.
+  if (cause instanceof LogError && cause.code === "DT_LOG_FOREIGN_FILE") {
+    return ExitCode.dataDirectory;
+  }
+  // A supervisor does not restart a node with a wrong data directory, but a shortage can end.
+  return ofStep === ExitCode.dataDirectory && isShortage(cause) ? ExitCode.resources : ofStep;
+}
+
+function isShortage(error: unknown): boolean {
+  return isOutOfSpace(error) || (error instanceof Error && isShortage(error.cause));
 }
 
 export function describeExit({ code, signal }: NodeExit): string {

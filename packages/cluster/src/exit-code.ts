@@ -23,6 +23,8 @@ export const ExitCode = {
    * write is lost.
    */
   stopTimeout: 6,
+  /** The node cannot open its data directory, because no disk space, inode or file descriptor is free. It starts again once one is. */
+  resources: 7,
 } as const;
 
 /** One of the values of `ExitCode`. */
@@ -36,6 +38,7 @@ const MEANINGS: Readonly<Record<number, string>> = {
   [ExitCode.group]: "a group failed",
   [ExitCode.listen]: "cannot listen on the address",
   [ExitCode.stopTimeout]: "shutdown timed out",
+  [ExitCode.resources]: "out of disk space, inodes or file descriptors",
 };
 
 /** Describes an exit code of the server. */

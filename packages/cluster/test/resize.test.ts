@@ -20,7 +20,6 @@ test.for(["denied", "unauthenticated"] as const)(
       isMember: undefined,
       isAdmin: () => true,
       hasAllPermissions: () => true,
-      namesAdmins: false,
     };
     const admin = (await Site.start(3, { security })).admin();
     await admin.groups.add(TREE);

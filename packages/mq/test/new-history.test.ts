@@ -188,7 +188,6 @@ test("a node that is no administrator tells the consumer groups about a new hist
     isMember: undefined,
     hasAllPermissions: () => true,
     isAdmin: () => false,
-    namesAdmins: true,
   });
   await expect.poll(published).toMatchObject([{ offset: 2 }]);
 });
@@ -336,7 +335,6 @@ function securedBy(authorize: AsyncAuthorize): ClusterSecurity {
     isMember: undefined,
     hasAllPermissions: () => true,
     isAdmin: () => true,
-    namesAdmins: false,
   };
 }
 

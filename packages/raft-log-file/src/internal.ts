@@ -7,7 +7,7 @@ export {
   type ReadOnlyView,
 } from "./inspect/read-only-view.ts";
 export { restoreStatus } from "./inspect/restore-status.ts";
-export { isOutOfFiles } from "./log-error.ts";
+export { isOutOfFiles, isOutOfSpace } from "./log-error.ts";
 export { startHistory } from "./inspect/start-history.ts";
 export { backgroundOf } from "./fs/background.ts";
 export { DiskDirectory } from "./testing/disk-directory.ts";

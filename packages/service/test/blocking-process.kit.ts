@@ -44,7 +44,6 @@ const running = await serve(Blocking, {
     isMember: ({ name }) => name === "node",
     isAdmin: () => false,
     hasAllPermissions: () => false,
-    namesAdmins: true,
   },
 });
 await running.ready({ timeoutMs: 60_000 });

@@ -149,7 +149,6 @@ test("only a gateway names a caller, and a revoked permission ends a live read",
     isMember: ({ name }) => name === "node",
     isAdmin: () => false,
     hasAllPermissions: () => false,
-    namesAdmins: true,
   };
   const cluster = await Cluster.start(Inbox, 1, { security, gateways: ["scram:web"] });
   const web = await cluster.connect(Inbox, { user: "web", password: "secret" });

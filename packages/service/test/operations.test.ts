@@ -100,7 +100,6 @@ test("with logins, a method sees its caller, and only administrators change the 
     isMember,
     isAdmin: ({ name }) => name === "admin",
     hasAllPermissions: isMember,
-    namesAdmins: true,
   };
   const Seats = seatsInMemory();
   const cluster = await Cluster.start(Seats, 3, { security });

@@ -239,11 +239,13 @@ describe("the image", NEEDS_NAMESPACES, () => {
     return rooted(`'${directory}'`, image.command.join(" "));
   }
 
-  test("serves clients and the console with its default configuration", async () => {
+  test("serves clients and the console with its default configuration, but only with DT_INSECURE", async () => {
     const shell = openShell(image.directory);
     await shell.run("PATH=$PWD/usr/local/bin:$PATH");
     const file = "/etc/dt/server.yaml";
-    await shell.start(container(file, read(image.directory, file)), '"serving"');
+    const command = container(file, read(image.directory, file));
+    expect(await shell.run(`${command} 2>&1`, "fails")).toContain("DT_INSECURE=1");
+    await shell.start(`DT_INSECURE=1 ${command}`, '"serving"');
     await shell.run("dt kv put color blue --endpoints 127.0.0.2:7001");
     expect(await shell.run("curl -fsS '127.0.0.2:9101/v1/kv/color?raw'")).toBe("blue");
     expect(await shell.run("curl -fsSL 127.0.0.2:9101")).toContain("console.js");

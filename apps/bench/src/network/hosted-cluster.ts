@@ -22,6 +22,7 @@ export class HostedCluster extends PeerServers {
     const shared = {
       ...settings,
       log: { level: "fatal" },
+      insecure: true,
       cluster: { id: "bench", members: this.members },
     };
     for (const { id, enter } of hosts) {

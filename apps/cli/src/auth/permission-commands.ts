@@ -53,7 +53,9 @@ const NAMESPACE = new Option(
 
 export function registerPermissionCommands(auth: Command, context: CliContext): void {
   adminCommand(auth, "enable")
-    .description("enforce permissions: users may do only what their roles allow")
+    .description(
+      "enforce permissions, as a cluster that was founded with logins does from its start",
+    )
     .action((options: AdminCommandOptions) => change(context, options, (acl) => acl.turn(true)));
   adminCommand(auth, "disable")
     .description(
@@ -82,11 +84,12 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .addArgument(PERMISSION)
     .argument("<prefix>", "a key and everything below it; / for all keys or topics", grantedPrefix)
     .addOption(NAMESPACE)
-    .action((role: string, right: Permission, prefix: string, options: SpaceOptions) =>
-      changeEach(context, prefix, options, (acl, key) =>
+    .action(async (role: string, right: Permission, prefix: string, options: SpaceOptions) => {
+      await changeEach(context, prefix, options, (acl, key) =>
         acl.grant(role, right, key || "/", spaceOf(options)),
-      ),
-    );
+      );
+      await noteEnforcement(context, await readRules(context, options).catch(unlessDenied));
+    });
   spaceCommand(auth, "revoke")
     .description("revoke a role's permission on a prefix")
     .addArgument(ROLE)
@@ -168,16 +171,19 @@ async function revokeBytePrefix(
   if (group === CONFIG_GROUP_ID) {
     return 0;
   }
-  const shown = await acl
-    .show()
-    .catch((error: unknown) =>
-      errorCodeOf(error) === "DT_SERVER_RIGHTS_DENIED" ? null : Promise.reject(error),
-    );
+  const shown = await acl.show().catch(unlessDenied);
   const grants = shown?.roles.find(({ name }) => name === role)?.grants ?? [];
   const isHeld = grants.some(
     (each) => each.isBytePrefix === true && each.groupId === group && each.prefix === prefix,
   );
   return isHeld ? acl.setBytePrefix(role, null, prefix, group) : 0;
+}
+
+/** Only administrators may read the ACL. */
+function unlessDenied(error: unknown): Promise<null> {
+  return errorCodeOf(error) === "DT_SERVER_RIGHTS_DENIED"
+    ? Promise.resolve(null)
+    : Promise.reject(error);
 }
 
 function spaceOf({ topic, group }: SpaceOptions): number | "topics" {
@@ -195,14 +201,15 @@ async function userCommand(
     return;
   }
   // A role may be assigned before its first grant, so an unknown role is not an error.
-  const roles = add.length === 0 ? [] : (await readRules(context, options)).roles;
+  const rules = await readRules(context, options);
   await change(context, options, (acl) => acl.assign(user, add, remove));
-  for (const role of add.filter((added) => !roles.some(({ name }) => name === added))) {
+  for (const role of add.filter((added) => !rules.roles.some(({ name }) => name === added))) {
     await print(
       context.terminal.stderr,
       `dt: warning: role ${role} does not exist, so it grants nothing; create it with dt auth grant, or list the roles with dt auth role\n`,
     );
   }
+  await noteEnforcement(context, rules);
 }
 
 async function quotaCommand(
@@ -287,7 +294,11 @@ async function show(
 ): Promise<void> {
   const permissions = await readRules(context, options);
   await printPermissions(permissions);
-  if (!permissions.isOn) {
+  await noteEnforcement(context, permissions);
+}
+
+async function noteEnforcement(context: CliContext, rules: AclRules | null): Promise<void> {
+  if (rules?.isOn === false) {
     await print(
       context.terminal.stderr,
       "dt: permissions are not enforced; enable them with dt auth enable\n",

@@ -4,7 +4,8 @@ import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, it } from "vitest";
 import { parseConfig } from "./load-config.ts";
 
-const HEAD = "cluster: { id: c, members: [{ id: 1, host: a, port: 1 }] }\nnode: { id: 1 }\n";
+const HEAD =
+  "cluster: { id: c, members: [{ id: 1, host: localhost, port: 1 }] }\nnode: { id: 1 }\n";
 
 describe("a dataDir that an earlier version read differently", () => {
   function withData(...paths: string[]): string {

@@ -14,7 +14,10 @@ cluster:
     - { id: 2, host: 10.0.0.2, port: 7001 }
 node: { id: 2 }
 dataDir: data
+insecure: true
 `;
+
+const ADMINS = 'admins: ["scram:root"]';
 
 function problemsOf(text: string, flags = {}, env: NodeJS.ProcessEnv = {}): ConfigProblem[] {
   try {
@@ -42,6 +45,7 @@ describe("a valid configuration", () => {
       listen: { host: "10.0.0.2", port: 7001 },
       logLevel: "info",
       stopTimeoutMs: 10_000,
+      reloadEveryMs: 10_000,
       group: { electionTimeoutMinMs: 1500, heartbeatMs: 300, maxEntryBytes: 2 << 20 },
       storage: { segmentBytes: 64 << 20, durability: "fsync" },
       rpc: {},
@@ -358,30 +362,29 @@ describe("the tls and auth sections", () => {
   });
 
   it("report options that depend on each other", () => {
-    expect(pathsOf(`${MINIMAL}auth: {}`)).toEqual(["auth", "auth.self", "auth.members"]);
+    expect(pathsOf(`${MINIMAL}auth: { ${ADMINS} }`)).toEqual(["auth", "auth.self", "auth.members"]);
     const self = "self: { tokenFile: t }";
-    const token = `auth: { tokensFile: t, certificates: true, ${self}, members: ["token:node"] }`;
+    const token = `auth: { tokensFile: t, certificates: true, ${self}, members: ["token:node"], ${ADMINS} }`;
     expect(pathsOf(`${MINIMAL}${token}`)).toEqual(["auth.certificates", "auth.self.tokenFile"]);
     const both = "self: { user: node, passwordFile: p, certificate: true }";
-    expect(pathsOf(`${MINIMAL}auth: { usersFile: u, ${both}, members: ["scram:node"] }`)).toEqual([
-      "auth.self",
-      "auth.self.certificate",
-    ]);
+    expect(
+      pathsOf(`${MINIMAL}auth: { usersFile: u, ${both}, members: ["scram:node"], ${ADMINS} }`),
+    ).toEqual(["auth.self", "auth.self.certificate"]);
     const half = "self: { user: node }";
-    expect(pathsOf(`${MINIMAL}auth: { usersFile: u, ${half}, members: ["scram:node"] }`)).toEqual([
-      "auth.self",
-    ]);
+    expect(
+      pathsOf(`${MINIMAL}auth: { usersFile: u, ${half}, members: ["scram:node"], ${ADMINS} }`),
+    ).toEqual(["auth.self"]);
   });
 
   it("validate the login throttling options", () => {
-    const auth = "auth: { certificates: true, maxLoginFailures: -1, loginFailureMs: soon }";
+    const auth = `auth: { certificates: true, ${ADMINS}, maxLoginFailures: -1, loginFailureMs: soon }`;
     expect(pathsOf(`${MINIMAL}${auth}`)).toEqual(["auth.maxLoginFailures", "auth.loginFailureMs"]);
   });
 
   it("name every file that cannot be read, relative to the configuration", () => {
     const tls = "tls: { certFile: a, keyFile: /b, caFile: c }\n";
     const self = "self: { user: node, passwordFile: p }";
-    const auth = `auth: { usersFile: u, tokensFile: t, ${self}, members: ["scram:node"] }`;
+    const auth = `auth: { usersFile: u, tokensFile: t, ${self}, members: ["scram:node"], ${ADMINS} }`;
     const problems = problemsOf(`${MINIMAL}${tls}${auth}`);
     expect(problems.map(({ path }) => path)).toEqual([
       "tls.certFile",
@@ -394,6 +397,44 @@ describe("the tls and auth sections", () => {
     expect(problems[0]?.message).toContain("/etc/dt/a cannot be read: ENOENT");
     expect(problems[1]?.message).toContain("/b cannot be read");
   });
+});
+
+describe("a node without logins", () => {
+  const LOCAL =
+    "cluster: { id: c, members: [{ id: 1, host: localhost, port: 1 }] }\nnode: { id: 1 }\ndataDir: data\n";
+
+  it.each([
+    LOCAL.replace("localhost", "db-1"),
+    `${LOCAL}listen: { host: 0.0.0.0, port: 2 }`,
+    `${LOCAL}http: { listen: { host: "::", port: 2 } }`,
+    `${LOCAL}etcd: { listen: { host: 192.0.2.1, port: 2 } }`,
+    `${LOCAL}kafka: { listen: { host: 192.0.2.1, port: 2 } }`,
+  ])("needs insecure if other machines can reach a port: %j", (text) => {
+    expect(pathsOf(text)).toEqual(["auth"]);
+    expect(pathsOf(`${text}\ninsecure: true`, {}, { DT_INSECURE: "0" })).toEqual(["auth"]);
+    expect(pathsOf(text, {}, { DT_INSECURE: "no" })).toEqual(["insecure"]);
+    expect(parseConfig(`${text}\ninsecure: true`, FILE).insecure).toBe(true);
+    expect(parseConfig(text, FILE, {}, { DT_INSECURE: "1" }).insecure).toBe(true);
+  });
+
+  it("needs no setting on loopback addresses, whatever it advertises", () => {
+    const text = `${LOCAL.replace("localhost", "db-1")}listen: { host: "::1", port: 2 }\nhttp: { listen: { port: 3 } }`;
+    expect(parseConfig(text, FILE).insecure).toBeUndefined();
+  });
+
+  it.each([
+    ["ignore", true],
+    ["optional", true],
+    ["required", false],
+  ])("with clientCertificates %s is open: %s", (value, isOpen) => {
+    const tls = `tls: { certFile: a, keyFile: b, caFile: c, clientCertificates: ${value} }`;
+    const paths = pathsOf(`${LOCAL}${tls}`, { listen: "0.0.0.0:2" });
+    expect(paths.includes("auth")).toBe(isOpen);
+  });
+});
+
+it.each(["", ", admins: []"])("requires administrators with logins (%j)", (more) => {
+  expect(pathsOf(`${MINIMAL}auth: { usersFile: u${more} }`)).toEqual(["auth.admins"]);
 });
 
 it("reads cluster.seed from DT_CLUSTER_SEED", () => {

@@ -21,6 +21,7 @@ const NAMES = {
   dataDir: { path: "dataDir", flag: "--data-dir", variable: "DT_DATA_DIR" },
   listen: { path: "listen", flag: "--listen", variable: "DT_LISTEN" },
   seed: { path: "cluster.seed", flag: "", variable: "DT_CLUSTER_SEED" },
+  insecure: { path: "insecure", flag: "", variable: "DT_INSECURE" },
   logLevel: { path: "log.level", flag: "--log-level", variable: "DT_LOG_LEVEL" },
   memoryBudget: {
     path: "memory.budgetBytes",
@@ -64,15 +65,30 @@ export function applyOverrides(
     }
     const from = given === undefined ? variable : flag;
     origins.set(path, from);
-    const parsed = path === "listen" || name === "seed" ? parseAddress(text) : text;
+    const parsed = parse(path, text);
     const [section = "", key] = path.split(".");
     if (parsed === null) {
       problems.push({ path: `${path} (from ${from})`, message: `"${text}" is not host:port` });
     } else if (key === undefined) {
-      config[section] = path === "dataDir" ? resolve(text) : parsed;
+      config[section] = parsed;
     } else {
       config[section] = { ...(isRecord(config[section]) && config[section]), [key]: parsed };
     }
   }
   return { value: config, origins };
+}
+
+/** Returns null for an invalid address. The schema checks the other values. */
+function parse(path: string, text: string): unknown {
+  switch (path) {
+    case NAMES.listen.path:
+    case NAMES.seed.path:
+      return parseAddress(text);
+    case NAMES.dataDir.path:
+      return resolve(text);
+    case NAMES.insecure.path:
+      return text === "1" || text === "0" ? text === "1" : text;
+    default:
+      return text;
+  }
 }

@@ -13,7 +13,7 @@ import {
 } from "./check-membership.ts";
 import { describeIssue, valueAt } from "./describe-issue.ts";
 import { resolveOptions, type PackageOptions } from "./resolve-options.ts";
-import { resolveSecurity } from "./resolve-security.ts";
+import { checkAccess, resolveSecurity } from "./resolve-security.ts";
 import { AUTO, MEMBER, SCHEMA, SECTIONS, type RawConfig } from "./schema.ts";
 import type { EndpointConfig, ServerConfig } from "./server-config.ts";
 
@@ -84,6 +84,7 @@ function complete(
   if (node.rejoin && node.id !== AUTO) {
     problems.push({ path: "node.rejoin", message: "needs node.id auto" });
   }
+  checkAccess(raw, address, problems);
   checkHttp(raw, problems);
   checkEndpoints(raw, problems);
   if (http.listen?.port === port && http.listen.host === host) {
@@ -114,6 +115,7 @@ function complete(
     treeMemoryBytes: raw.memory.treeBytes,
     ...options,
     security,
+    ...(raw.insecure && { insecure: true }),
   });
 }
 
@@ -155,7 +157,7 @@ function checkActing(
     const message = "needs auth.self: the node logs in to the cluster on behalf of its clients";
     problems.push({ path: `${name}.listen`, message });
   }
-  if (admins !== undefined && members.some((member) => !admins.includes(member))) {
+  if (members.some((member) => !admins.includes(member))) {
     const message = `needs auth.members in auth.admins: nodes create groups on behalf of ${name} clients`;
     problems.push({ path: `${name}.listen`, message });
   }

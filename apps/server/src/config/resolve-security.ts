@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
-import type { ConfigProblem } from "@dt/cluster";
+import type { ConfigProblem, HostPort } from "@dt/cluster";
+import { formatAddress, isLoopback } from "@dt/cluster/internal";
 import type {
   AuthConfig,
   SecurityConfig,
@@ -27,6 +28,23 @@ export function resolveSecurity(
   });
 }
 
+/** Reports the ports that other machines could use without a login, unless `insecure` asks for that. */
+export function checkAccess(raw: RawConfig, listen: HostPort, problems: ConfigProblem[]): void {
+  const { auth, tls, insecure, http, etcd, kafka } = raw;
+  const open = [listen, http.listen, etcd.listen, kafka.listen].flatMap((address) =>
+    address === undefined || isLoopback(address.host) ? [] : formatAddress(address),
+  );
+  if (
+    open.length > 0 &&
+    auth === undefined &&
+    tls?.clientCertificates !== "required" &&
+    !insecure
+  ) {
+    const message = `missing, so anyone who reaches ${open.join(" or ")} would get in without a login; add an auth section, or set insecure: true or DT_INSECURE=1 if the network is trusted`;
+    problems.push({ path: "auth", message });
+  }
+}
+
 function completeTls(tls: RawTls, file: (path: string) => string): TlsConfig {
   const { certFile, keyFile, caFile, clientCertificates, serverName = null, minVersion } = tls;
   return Object.freeze({
@@ -49,7 +67,7 @@ function completeAuth(auth: RawAuth, file: (path: string) => string): AuthConfig
     anonymous,
     self: self === undefined ? null : completeSelf(self, file),
     members: Object.freeze([...members]),
-    admins: admins === undefined ? null : Object.freeze([...admins]),
+    admins: Object.freeze([...admins]),
     ...(auth.allowStalePermissions && { allowStalePermissions: true }),
     maxLoginFailures,
     loginFailureMs,

@@ -127,7 +127,9 @@ const AUTH = z.strictObject({
     .describe("Use the common name of a client certificate as the identity."),
   anonymous: boolean()
     .default(false)
-    .describe("Accept clients without credentials. They can read and write too."),
+    .describe(
+      "Accept clients without credentials. They get the roles of the identity `anonymous:`.",
+    ),
   self: z
     .strictObject({
       user: z.string().min(1, "empty").optional(),
@@ -145,10 +147,10 @@ const AUTH = z.strictObject({
     .describe("The identities that may act as members, such as `scram:node` or `mtls:node-1`."),
   admins: z
     .array(identity)
-    .optional()
+    .min(1, "must list at least one administrator")
     .describe(
       "The identities that may administer the cluster. Members may too, but cannot change the cluster " +
-        "metadata or drain nodes. Default: everyone who logs in.",
+        "metadata or drain nodes.",
     ),
   allowStalePermissions: boolean()
     .default(false)
@@ -238,7 +240,7 @@ export const SECTIONS = {
         "Only one process can open it.",
     ),
   listen: address.describe(
-    "The `{ host, port }` to bind. Default: the node's address in `cluster.members`.",
+    "The `{ host, port }` to bind. On every port, the host `::` binds all IPv4 and IPv6 addresses. Default: the node's address in `cluster.members`.",
   ),
   advertise: address.describe(
     "The `{ host, port }` at which members and clients reach the node. Required with `node.id: auto`. " +
@@ -386,7 +388,7 @@ export const SECTIONS = {
   reload: z
     .strictObject({
       everySeconds: integer(0, 86_400)
-        .default(0)
+        .default(10)
         .describe(
           "The interval of the check for changed certificates, users and tokens; 0 leaves reloads to SIGHUP.",
         ),
@@ -445,15 +447,22 @@ export const SECTIONS = {
     "With this section, all ports accept only TLS. The files are in PEM format and must not be empty.",
   ),
   auth: AUTH.optional().describe(
-    "Without this section, every client may do everything. The users and tokens files may be empty at startup.",
+    "Without this section, every client may do everything. All ports must then bind loopback addresses, unless " +
+      "`tls.clientCertificates` is `required` or `insecure` is set. The users and tokens files may be empty.",
   ),
+  insecure: boolean()
+    .default(false)
+    .describe(
+      "Lets a node without `auth` bind any address. Anyone who reaches a port can then read and change all data. " +
+        "`DT_INSECURE=1` overrides it.",
+    ),
 };
 
 /**
  * `dt server --config FILE` runs one node from a YAML file. Unknown keys are errors, and a file may use at
  * most 1,000 aliases. The server reports all errors together, each with its path and line.
  *
- * Node 2 of a three-node cluster needs:
+ * Node 2 of a three-node cluster in a trusted network needs the following. Elsewhere, replace `insecure` with `tls` and `auth`.
  *
  * ```yaml
  * cluster:
@@ -465,6 +474,7 @@ export const SECTIONS = {
  * node:
  *   id: 2
  * dataDir: ${DT_ROOT:/var/lib}/dt
+ * insecure: true
  * ```
  */
 export const SCHEMA = z.strictObject(SECTIONS);

@@ -78,4 +78,6 @@ export interface ServerConfig extends NodeLabels {
   readonly storage: ResolvedFileLogOptions;
   readonly rpc: RpcLimits;
   readonly security: SecurityConfig;
+  /** Whether the ports may bind any address without logins. */
+  readonly insecure?: boolean;
 }

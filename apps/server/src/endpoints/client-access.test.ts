@@ -14,7 +14,10 @@ const scram: ServerMechanism = {
     throw new Error("nobody logs in here");
   },
 };
-const security = { serverOptions: { auth: { mechanisms: [scram] } } } as unknown as Security;
+const security = {
+  loginOptions: { auth: { mechanisms: [scram] } },
+  openLogins: { track: (mechanism: unknown) => mechanism },
+} as unknown as Security;
 const guard = { onChange: new Set() } as unknown as AclGuard;
 const access = new ClientAccess(security, guard, {} as DenialLog);
 

@@ -21,7 +21,7 @@ export class ClientAccess implements KafkaAccess {
   readonly #denials: DenialLog;
 
   constructor(security: Security, guard: AclGuard, denials: DenialLog) {
-    this.logins = new ClientLogins(() => security.serverOptions);
+    this.logins = new ClientLogins(() => security.loginOptions);
     this.#security = security;
     this.guard = guard;
     this.#denials = denials;
@@ -29,7 +29,7 @@ export class ClientAccess implements KafkaAccess {
 
   /** Undefined if the node does not use TLS. */
   get tls(): ServerTls | undefined {
-    return this.#security.serverOptions.tls;
+    return this.#security.loginOptions.tls;
   }
 
   /** The users who log in with a password. */
@@ -56,9 +56,9 @@ export class ClientAccess implements KafkaAccess {
   /** A throttled login waits, and then throws, which closes the connection. Most Kafka clients retry that, but none retries a rejection. */
   mechanisms(socket: Socket): readonly ServerMechanism[] {
     const scram = this.logins.scram();
-    return scram === null
-      ? []
-      : [scram, ...(isPrivate(socket) ? [plainMechanism(this.logins)] : [])];
+    const offered =
+      scram === null ? [] : [scram, ...(isPrivate(socket) ? [plainMechanism(this.logins)] : [])];
+    return offered.map((mechanism) => this.#security.openLogins.track(mechanism));
   }
 
   whenCurrent(caller: Caller, isStale: boolean = false): Promise<void> | null {

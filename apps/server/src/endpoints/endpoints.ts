@@ -67,6 +67,8 @@ export class Endpoints {
   reload(): void {
     const { tls } = this.#access ?? {};
     this.#access?.logins.reload();
+    // This ends the etcd watches of deleted users.
+    this.#access?.guard.renew();
     if (tls !== undefined) {
       this.#open.forEach((endpoint) => endpoint.reloadTls(tlsMaterial(tls)));
     }

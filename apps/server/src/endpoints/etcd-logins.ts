@@ -78,6 +78,9 @@ export class EtcdLogins implements EtcdAccess {
 
   allows(caller: Caller, right: EtcdPermission, key: string, isPrefix: boolean): boolean {
     const { guard } = this.#access;
+    if (this.#tokens.isRevoked(caller.identity)) {
+      return false;
+    }
     if (right === "admin") {
       return this.#access.administrates(caller, key, this.#groupId());
     }

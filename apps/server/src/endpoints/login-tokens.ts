@@ -18,6 +18,22 @@ const MAX_RENEWED = 100_000;
 
 const TOKEN = /^(?<body>(?<name>[\w-]+)\.(?<endMs>\d{1,16}))\.(?<signature>[\w-]+)$/u;
 
+/** A user, and the secret that its token was checked against. */
+class TokenIdentity implements AuthIdentity {
+  readonly kind: string = "scram";
+  readonly name: string;
+  readonly #secret: ScramSecret;
+
+  constructor(name: string, secret: ScramSecret) {
+    this.name = name;
+    this.#secret = secret;
+  }
+
+  hasSecret(secret: ScramSecret | null): boolean {
+    return secret === this.#secret || secret?.storedKey.equals(this.#secret.storedKey) === true;
+  }
+}
+
 /**
  * Signed login tokens that every node accepts. A token is valid until it expires or the user's
  * password changes. Forging one requires both the cluster metadata and the users file.
@@ -71,7 +87,12 @@ export class LoginTokens {
     if (isGood && leftMs < GOOD_FOR_MS - RENEWAL_MS) {
       this.#renew(token);
     }
-    return isGood ? { kind: "scram", name } : null;
+    return isGood ? new TokenIdentity(name, secret) : null;
+  }
+
+  /** Whether the identity came from `find`, and its user or password is gone since. */
+  isRevoked(identity: AuthIdentity): boolean {
+    return identity instanceof TokenIdentity && !identity.hasSecret(this.#secretOf(identity.name));
   }
 
   #renew(token: string): void {

@@ -1,6 +1,5 @@
-import { isIP } from "node:net";
 import type { HostPort } from "@dt/cluster";
-import { formatAddress } from "@dt/cluster/internal";
+import { formatAddress, isLoopback } from "@dt/cluster/internal";
 
 interface NodeAddress extends HostPort {
   readonly nodeId: number;
@@ -32,8 +31,4 @@ export function isOutOfReach(
   const own = members.find((member) => member.nodeId === nodeId);
   const isElsewhere = ({ host }: NodeAddress): boolean => host !== own?.host && !isLoopback(host);
   return isLoopback(endpoint.host) && members.some(isElsewhere);
-}
-
-function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 }

@@ -53,7 +53,7 @@ export class NodeHttp {
     this.#config = config;
     this.#logger = logger;
     this.#security = security;
-    this.#login = new HttpLogin(() => security.serverOptions);
+    this.#login = new HttpLogin(() => security.loginOptions);
     this.#sessions = new SessionLogin(this.#login, (identity) => security.isAdmin(identity));
     const load = http.console ? new LoadHistory() : null;
     this.monitor = new Monitor(CONFIG_GROUP_ID, this.#sessions, load);
@@ -77,9 +77,9 @@ export class NodeHttp {
         ...(http.console ? this.#consoleRoutes(config, client) : []),
       ]),
       guard: new HostGuard(namesOf(http, config), (name) =>
-        isCertified(security.serverOptions.tls, name),
+        isCertified(security.loginOptions.tls, name),
       ),
-      tls: security.serverOptions.tls ?? null,
+      tls: security.loginOptions.tls ?? null,
       maxConnections: http.maxConnections,
       logger,
     });
@@ -119,7 +119,7 @@ export class NodeHttp {
 
   /** Applies the reloaded files of `security`. */
   reload(): void {
-    const { tls } = this.#security.serverOptions;
+    const { tls } = this.#security.loginOptions;
     this.#login.reload();
     this.#sessions.endAll();
     if (tls !== undefined) {

@@ -1,7 +1,8 @@
 import { createHmac, randomBytes } from "node:crypto";
-import { isIP, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket } from "node:tls";
+import { isLoopback } from "@dt/cluster/internal";
 import {
   scramCredentials,
   type AuthIdentity,
@@ -261,7 +262,5 @@ function hasCertificate(socket: Socket): boolean {
 
 /** Whether the connection is safe from eavesdropping: TLS or loopback. */
 export function isPrivate(socket: Socket): boolean {
-  const address = (socket.remoteAddress ?? "").replace(/^::ffff:/u, "");
-  const isLocal = address === "::1" || (isIP(address) === 4 && address.startsWith("127."));
-  return socket instanceof TLSSocket || isLocal;
+  return socket instanceof TLSSocket || isLoopback(socket.remoteAddress ?? "");
 }

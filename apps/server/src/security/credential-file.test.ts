@@ -56,6 +56,4 @@ it.each([
   expect(mayUse({ kind: "scram", name: "alice" }, command, trusted)).toBe(alice);
   expect(mayUse({ kind: "scram", name: "root" }, command, trusted)).toBe(root);
   expect(mayUse({ kind: "token", name: "root" }, command, trusted)).toBe(alice);
-  expect(mayUse({ kind: "scram", name: "alice" }, command, null)).toBe(true);
-  expect(mayUse({ kind: "anonymous", name: "" }, command, null)).toBe(anonymous);
 });

@@ -26,7 +26,16 @@ export class FileWatch {
 
   /** `reload` throws if a file is invalid, and then changes nothing. */
   start(everyMs: number, reload: () => void): void {
-    this.#timer = setInterval(() => this.check(reload), everyMs).unref();
+    if (this.#files.length > 0) {
+      this.#timer = setInterval(() => this.check(reload), everyMs).unref();
+    }
+  }
+
+  /** Reloads at once, so that the next check does not load the same files again. */
+  reloadNow(reload: () => void): void {
+    const digest = this.#digest();
+    reload();
+    this.#loaded = digest;
   }
 
   check(reload: () => void): void {

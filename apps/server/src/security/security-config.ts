@@ -28,8 +28,8 @@ export interface AuthConfig {
   readonly self: SelfConfig | null;
   /** The identities that may act as members, as `kind:name`. */
   readonly members: readonly string[];
-  /** The administrators, as `kind:name`. Null means every authenticated user. */
-  readonly admins: readonly string[] | null;
+  /** The administrators, as `kind:name`. */
+  readonly admins: readonly string[];
   /** See `ClusterSecurity.allowStalePermissions`. */
   readonly allowStalePermissions?: boolean;
   /** Failed logins for one user and address before further attempts are throttled. 0 for no limit. */

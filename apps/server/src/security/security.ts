@@ -14,19 +14,19 @@ import {
   type ServerOptions,
 } from "@dt/rpc";
 import { invalidity, type CertificateValidity } from "./certificate-validity.ts";
+import { OpenLogins } from "./open-logins.ts";
 import { readContents, type Contents } from "./read-contents.ts";
 import type { AuthConfig, SecurityConfig } from "./security-config.ts";
 import { userAuth } from "./user-auth.ts";
 
-interface Switch {
-  readonly isOn: boolean;
-}
-
 /** A node's TLS, authentication and authorization, from the files named in its configuration. */
 export class Security {
+  readonly openLogins: OpenLogins = new OpenLogins(
+    () => this.#contents,
+    ({ kind, name }) => this.#named.members.has(`${kind}:${name}`),
+  );
   readonly #config: SecurityConfig;
   readonly #named: Trusted;
-  #acl: Switch = { isOn: false };
   #denials: DenialLog | null = null;
   #contents: Contents;
   #tokenMechanism: ServerMechanism;
@@ -46,9 +46,8 @@ export class Security {
     this.#userMechanism = userAuth(this.#contents.users);
   }
 
-  /** Starts using the ACL's state and logging denied commands. */
-  useAcl(acl: Switch, denials: DenialLog): void {
-    this.#acl = acl;
+  /** Starts logging denied commands. */
+  logDenials(denials: DenialLog): void {
     this.#denials = denials;
   }
 
@@ -60,22 +59,13 @@ export class Security {
     );
   }
 
-  /** Whether the identity is an administrator, either by name or because the configuration lists none. */
+  /** Without logins, every client is an administrator. */
   isAdmin({ kind, name }: AuthIdentity): boolean {
-    const { auth } = this.#config;
-    const isOpen = auth?.admins === null && !this.#acl.isOn;
-    return (
-      auth === null || (isOpen && kind !== "anonymous") || this.#named.admins.has(`${kind}:${name}`)
-    );
+    return this.#config.auth === null || this.#named.admins.has(`${kind}:${name}`);
   }
 
   get allowStalePermissions(): boolean {
     return this.#config.auth?.allowStalePermissions === true;
-  }
-
-  /** Whether the configuration lists administrators. */
-  get namesAdmins(): boolean {
-    return this.#named.admins.size > 0;
   }
 
   /** Validates the files, and reports errors in `problems`. */
@@ -83,13 +73,29 @@ export class Security {
     readContents(config, problems);
   }
 
-  /** The options for the listening port. */
+  /** The options for the native port. */
   get serverOptions(): Pick<ServerOptions, "tls" | "auth" | "authorize"> {
+    const options = this.loginOptions;
+    const { auth } = options;
+    if (auth === undefined) {
+      return options;
+    }
+    const mechanisms = auth.mechanisms.map((mechanism) =>
+      // Only passwords and tokens can be revoked.
+      [this.#userMechanism.name, this.#tokenMechanism.name].includes(mechanism.name)
+        ? this.openLogins.track(mechanism)
+        : mechanism,
+    );
+    return { ...options, auth: { ...auth, mechanisms }, authorize: this.#authorize };
+  }
+
+  /** The options for the other ports, which do not record their logins in `openLogins`. */
+  get loginOptions(): Pick<ServerOptions, "tls" | "auth"> {
     const { auth } = this.#config;
     const { serverTls } = this.#contents;
     return {
       ...(serverTls === null ? {} : { tls: serverTls }),
-      ...(auth === null ? {} : { auth: this.#authOptions(auth), authorize: this.#authorize }),
+      ...(auth === null ? {} : { auth: this.#authOptions(auth) }),
     };
   }
 
@@ -128,9 +134,8 @@ export class Security {
   }
 
   /**
-   * Reloads the files for new connections, except for the node's own password or token. Throws
-   * DT_SERVER_CONFIG and changes nothing if a file is invalid, a certificate is not currently
-   * valid, or a file has lost all its users or tokens.
+   * Reloads the files, except for the node's own password or token, and closes the connections whose password or token is
+   * gone. Throws DT_SERVER_CONFIG and changes nothing if a file is invalid, or a certificate is not currently valid.
    */
   reload(raft: RaftServer): void {
     const problems: ConfigProblem[] = [];
@@ -142,7 +147,6 @@ export class Security {
         problems.push({ path, message: `${file}: the certificate of ${subject} ${problem}` });
       }
     }
-    problems.push(...this.#emptied(contents));
     throwProblems(problems);
     if (contents.serverTls !== null && contents.clientTls !== null) {
       raft.reloadTls(contents.serverTls, contents.clientTls);
@@ -150,12 +154,11 @@ export class Security {
     this.#contents = contents;
     this.#tokenMechanism = tokenAuth(contents.tokens);
     this.#userMechanism = userAuth(contents.users);
+    this.openLogins.closeRevoked();
   }
 
-  /** While permissions are enforced, a configuration without `admins` has no administrators. */
   readonly #authorize: Authorize = (identity, command, groupId, address) => {
-    const isOpen = this.#config.auth?.admins === null && !this.#acl.isOn;
-    const isAllowed = mayUse(identity, command, isOpen ? null : this.#named);
+    const isAllowed = mayUse(identity, command, this.#named);
     if (!isAllowed) {
       const user = `${identity.kind}:${identity.name}`;
       this.#denials?.note({
@@ -168,19 +171,6 @@ export class Security {
     }
     return isAllowed;
   };
-
-  #emptied({ users, tokens }: Contents): ConfigProblem[] {
-    const { usersFile = null, tokensFile = null } = this.#config.auth ?? {};
-    const before = this.#contents;
-    const problems: ConfigProblem[] = [];
-    if (before.users.size > 0 && users.size === 0) {
-      problems.push({ path: "auth.usersFile", message: `${usersFile}: the file has no users` });
-    }
-    if (before.tokens.length > 0 && tokens.length === 0) {
-      problems.push({ path: "auth.tokensFile", message: `${tokensFile}: the file has no tokens` });
-    }
-    return problems;
-  }
 
   #authOptions(auth: AuthConfig): ServerAuthOptions {
     const { maxLoginFailures, loginFailureMs } = auth;

@@ -47,8 +47,8 @@ test(
       return /"checksum\/config": ?"(\w+)"/u.exec(body)?.[1];
     };
     // Scaling must not restart the pods, and a new configuration must.
-    const checksum = await deploy("--set=image=dt");
-    expect(await deploy("--set=image=dt,replicas=5")).toBe(checksum);
+    const checksum = await deploy("--set=image=dt,insecure=true");
+    expect(await deploy("--set=image=dt,insecure=true,replicas=5")).toBe(checksum);
     expect(await deploy(SECURE, "--set=http.console=true,config.log.level=debug")).not.toBe(
       checksum,
     );
@@ -154,7 +154,7 @@ test.for([
 test("deploy/kubernetes.yaml is generated from the chart", needsPrograms("helm"), async () => {
   // These are the names and selectors of the released file, which Kubernetes does not allow to change.
   const values =
-    "--set=image=dt,domain=dt,selectorLabels.app=dt,http.api=false,config.http.allowedHosts={dt,dt-client,dt-all}";
+    "--set=image=dt,insecure=true,domain=dt,selectorLabels.app=dt,http.api=false,config.http.allowedHosts={dt,dt-client,dt-all}";
   const { stdout } = await helm("template", "dt", CHART, values);
   // In the released file, the headless Service has the port `http`.
   const manifests = stdout
@@ -162,7 +162,7 @@ test("deploy/kubernetes.yaml is generated from the chart", needsPrograms("helm")
     .replace("http-pods", "http");
   const head = [
     "# Generated from deploy/chart. Three dt nodes, one in each pod. Replace the image, and set a storage class if the default does not fit.",
-    "# Clients in the same namespace connect to dt:7001. For TLS and logins, use the chart.",
+    "# Clients in the same namespace connect to dt:7001. Every pod can read and change all data. For TLS and logins, use the chart.",
   ];
   await expect(
     [...head, manifests.replace(/^---\n/u, "").replace(/\n+/gu, "\n")].join("\n"),
@@ -170,9 +170,11 @@ test("deploy/kubernetes.yaml is generated from the chart", needsPrograms("helm")
 });
 
 test.for([
-  ["replicas=3", "set image"],
+  ["insecure=true", "set image"],
+  ["image=dt", "set auth.secretName to enable logins, or insecure=true"],
+  ["image=dt,tls.secretName=a", "set auth.secretName to enable logins, or insecure=true"],
   ["image=dt,replicas=1", "at least initialMembers"],
-  ["image=dt,backup.enabled=true", "backup.claimName"],
+  ["image=dt,insecure=true,backup.enabled=true", "backup.claimName"],
   ["image=dt,tls.secretname=a", "secretname"],
 ] as const)("the chart rejects the values %s", needsPrograms("helm"), async ([values, message]) => {
   await expect(helm("template", "dt", CHART, `--set=${values}`)).rejects.toMatchObject({
@@ -184,7 +186,11 @@ test(
   "the chart's pods serve, drain, replace a lost disk, and follow the documented restore and recovery with TLS, logins, zones and the HTTP API",
   NEEDS_PODS.skip ? NEEDS_PODS : needsPrograms("helm"),
   async () => {
-    const { cert, key } = await selfSignedCertificate("*.dt.shop.svc", "dt-client.shop.svc");
+    const { cert, key } = await selfSignedCertificate(
+      "*.dt.shop.svc",
+      "dt-client.shop.svc",
+      "dt-all.shop.svc",
+    );
     const secrets = Object.entries({
       certificate: { "tls.crt": cert, "tls.key": key, "ca.crt": cert },
       logins: {

@@ -43,7 +43,6 @@ test("a service with SQLite and TLS survives a full disk", async (context) => {
       isMember: () => true,
       isAdmin: () => true,
       hasAllPermissions: () => true,
-      namesAdmins: false,
     },
   });
   await using blobs = await connect(Blobs, node.endpoint, { tls, timeoutMs: TIMEOUT_MS });

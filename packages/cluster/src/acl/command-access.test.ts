@@ -4,11 +4,11 @@ import { mayUse } from "./command-access.ts";
 
 const trusted = { members: new Set(["scram:node"]), admins: new Set(["scram:admin"]) };
 
-function whoMay(command: number, by: typeof trusted | null = trusted): string[] {
+function whoMay(command: number): string[] {
   const kinds = ["scram:admin", "scram:node", "scram:alice", "anonymous:"];
   return kinds.filter((each) => {
     const [kind = "", name = ""] = each.split(":");
-    return mayUse({ kind, name }, command, by);
+    return mayUse({ kind, name }, command, trusted);
   });
 }
 
@@ -20,10 +20,9 @@ it("restricts backups, reports and metadata reads to members and administrators"
   }
 });
 
-it("restricts metadata changes and drains to administrators, or to authenticated users if there are none", () => {
+it("restricts metadata changes and drains to administrators", () => {
   for (const command of [REPORT_COMMANDS.drain, ...DIRECTORY.changes]) {
     expect([command, whoMay(command)]).toEqual([command, ["scram:admin"]]);
-    expect(whoMay(command, null)).toHaveLength(3);
   }
 });
 

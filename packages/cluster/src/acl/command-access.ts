@@ -1,17 +1,9 @@
+import { isPrivilegedCommand } from "@dt/raft/internal";
 import { ServiceError, Status, type AsyncAuthorize, type AuthIdentity } from "@dt/rpc";
 import { REPORT_COMMANDS, ACL_COMMANDS } from "../commands.ts";
 
-/** Open to all clients: node status, client sessions, group location and the ACL service. */
-const STATUS_COMMAND = 30;
-const CLIENT_COMMANDS: ReadonlySet<number> = new Set([
-  STATUS_COMMAND,
-  66,
-  67,
-  69,
-  ...Object.values(ACL_COMMANDS),
-]);
-const RAFT_COMMANDS = { first: 16, last: 31 } as const;
-const ADMINISTRATION = { first: 64, last: 95 } as const;
+/** The ACL service checks its callers itself. */
+const OPEN_COMMANDS: ReadonlySet<number> = new Set(Object.values(ACL_COMMANDS));
 /** The commands of the cluster metadata. The reads are get, list, batchGet, watch and range. */
 const DIRECTORY = [
   { first: 72, last: 79 },
@@ -25,20 +17,10 @@ export interface Trusted {
   readonly admins: ReadonlySet<string>;
 }
 
-/**
- * Whether an identity may send a command. Some commands are for administrators, and others also for nodes. If `trusted`
- * is null, every client that is not anonymous may send them.
- */
-export function mayUse(
-  { kind, name }: AuthIdentity,
-  command: number,
-  trusted: Trusted | null,
-): boolean {
+/** Whether an identity may send a command. Some commands are for administrators, and others also for nodes. */
+export function mayUse({ kind, name }: AuthIdentity, command: number, trusted: Trusted): boolean {
   if (!isPrivileged(command)) {
     return true;
-  }
-  if (trusted === null) {
-    return kind !== "anonymous";
   }
   const identity = `${kind}:${name}`;
   const isMember = trusted.members.has(identity) && !isForAdmins(command);
@@ -72,10 +54,7 @@ function isForAdmins(command: number): boolean {
 }
 
 function isPrivileged(command: number): boolean {
-  if (CLIENT_COMMANDS.has(command)) {
-    return false;
-  }
-  return isWithin(command, RAFT_COMMANDS) || isWithin(command, ADMINISTRATION);
+  return isPrivilegedCommand(command) && !OPEN_COMMANDS.has(command);
 }
 
 function isWithin(command: number, range: { first: number; last: number }): boolean {

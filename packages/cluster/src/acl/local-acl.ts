@@ -31,7 +31,8 @@ interface Seen<T> {
 export class LocalAcl {
   readonly #tree: KvStateMachine["directory"];
   #revision = -1;
-  #isOn = false;
+  readonly #isOnByDefault: () => boolean;
+  #storedSwitch: boolean | null = null;
   #roles: ReadonlyMap<string, Seen<RoleEntry>> = new Map();
   #users: ReadonlyMap<string, Seen<UserEntry>> = new Map();
   #quotas: readonly Quota[] = [];
@@ -39,7 +40,9 @@ export class LocalAcl {
   #quotasRevision = 0;
   #principals = new Map<string, Principal>();
 
-  constructor(stateMachine: KvStateMachine) {
+  /** `isOnByDefault` applies while no switch is stored. */
+  constructor(stateMachine: KvStateMachine, isOnByDefault: () => boolean = () => false) {
+    this.#isOnByDefault = isOnByDefault;
     this.#tree = stateMachine.directory;
   }
 
@@ -50,8 +53,13 @@ export class LocalAcl {
   }
 
   get isOn(): boolean {
+    return this.storedSwitch ?? this.#isOnByDefault();
+  }
+
+  /** Null if the switch has never been stored. */
+  get storedSwitch(): boolean | null {
     this.#follow();
-    return this.#isOn;
+    return this.#storedSwitch;
   }
 
   role(name: string): RoleEntry | null {
@@ -113,7 +121,7 @@ export class LocalAcl {
     const others = new Map(Array.from(valuesIn(tree, ACL_ROOT), (value) => [value.key, value]));
     const turn = others.get(SWITCH_KEY);
     // An invalid value must not disable the ACL.
-    this.#isOn = turn !== undefined && decodeSwitch(turn.copyValue())?.isOn !== false;
+    this.#storedSwitch = turn === undefined ? null : decodeSwitch(turn.copyValue())?.isOn !== false;
     this.#readQuotas(others.get(QUOTAS_KEY));
   }
 

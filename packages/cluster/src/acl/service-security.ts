@@ -71,7 +71,6 @@ export function serviceSecurity(options: SecurityOptions): ClusterSecurity {
     isMember,
     isAdmin,
     hasAllPermissions: (identity) => isMember(identity) || isAdmin(identity),
-    namesAdmins: true,
   };
 }
 

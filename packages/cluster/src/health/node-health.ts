@@ -19,6 +19,8 @@ interface HealthParts {
   readonly members: MemberWatch;
   readonly client: NodeClient;
   readonly scrubber: Scrubber;
+  /** Whether the node requires logins, but permissions are not enforced. */
+  readonly ignoresRoles: () => boolean;
   readonly reconciler: { readonly incompleteCount: number };
 }
 
@@ -54,6 +56,7 @@ export class NodeHealth {
     return {
       unreachable: members.peers.flatMap(({ nodeId, isReachable }) => (isReachable ? [] : nodeId)),
       ...(this.lastScrubMs > 0 && { scrubAgeMs: Math.max(0, Date.now() - this.lastScrubMs) }),
+      ...(group.isLeader && this.#parts.ignoresRoles() && { ignoresRoles: true }),
       knownLevel: KNOWN_FEATURE_LEVEL,
       maxLevel: group.options.maxLevel ?? KNOWN_FEATURE_LEVEL,
       clockAheadMs: members.aheadMs,

@@ -6,7 +6,7 @@ const MAX_CLOCK_OFFSET_MS = 2000;
 /** Longer than an election. */
 const CUT_OFF_MS = 3000;
 
-/** Describes the problems between nodes, one sentence each. Leaves out that the nodes in `down` are unreachable. */
+/** Describes the problems of the cluster, one sentence each. Leaves out that the nodes in `down` are unreachable. */
 export function warningsOf(reports: readonly NodeReport[], down: readonly number[]): string[] {
   const byNode = new Map(reports.map(({ nodeId, health }) => [nodeId, health]));
   const all = [...byNode]
@@ -30,6 +30,11 @@ export function warningsOf(reports: readonly NodeReport[], down: readonly number
       const offset = `${span(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? "ahead of" : "behind"}`;
       warnings.push(`the clock of node ${nodeId} is ${offset} the other nodes`);
     }
+  }
+  if (all.some(({ ignoresRoles }) => ignoresRoles === true)) {
+    warnings.push(
+      "permissions are not enforced, so every login can change all data; run dt auth enable",
+    );
   }
   return warnings;
 }

@@ -1,5 +1,4 @@
 import { once } from "node:events";
-import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftError } from "@dt/raft";
 import type { ClusterSearch } from "@dt/raft/internal";
@@ -21,10 +20,6 @@ export function afterListening(listening: Promise<void>, search?: ClusterSearch)
     }
     return (await search?.(isLast, signal)) ?? "none";
   };
-}
-
-export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 }
 
 /** Whether the node has refused to form a second cluster. */

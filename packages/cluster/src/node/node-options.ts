@@ -31,11 +31,11 @@ import type { OfflineOptions } from "../recovery/offline-kinds.ts";
 
 /** The TLS settings, authentication and privileged identities of a node. */
 export interface ClusterSecurity extends AdminPolicy {
-  /** Options of the node's RPC server. `authorize` should call `mayUse`, which protects the administration commands. */
+  /** Options of the node's RPC server. `authorize` should call `mayUse`, which protects the administration commands. Without it, only members may send them. */
   readonly serverOptions: Pick<ServerOptions, "tls" | "auth" | "authorize">;
   /** Options for connections to other nodes. */
   readonly clientOptions: NodeCredentials;
-  /** Whether an identity may take part in replication. Undefined allows all. */
+  /** Whether an identity may take part in replication. Required with `serverOptions.auth`. */
   readonly isMember: ((identity: AuthIdentity) => boolean) | undefined;
   /** A node that cannot confirm its permissions uses the last known ones, and so may miss a revocation. Default false. */
   readonly allowStalePermissions?: boolean | undefined;
@@ -90,8 +90,10 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly ports?: readonly string[] | undefined;
   /** The addresses of those ports, which the cluster metadata stores. @internal */
   readonly advertised?: Advertised | undefined;
-  /** Default: no TLS and no authentication, so every client may do everything. */
+  /** TLS and logins. Without them, every client may do everything, so the node listens only on a loopback address unless `insecure` is set. */
   readonly security?: ClusterSecurity | undefined;
+  /** Lets a node without logins listen on any address. Anyone who reaches it can then read and change all data. Default: false. */
+  readonly insecure?: boolean | undefined;
   /** By default, `startNode` logs nothing, and `serve` of `dt/service` prints warnings and errors. */
   readonly logger?: NodeLogger | undefined;
   /**
@@ -186,6 +188,7 @@ export const NODE_NAMES: OptionNames<NodeOptions<never>> = {
   ports: true,
   advertised: true,
   security: true,
+  insecure: true,
   logger: true,
   onFailed: true,
   recovery: true,

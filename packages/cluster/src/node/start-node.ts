@@ -47,6 +47,7 @@ import { canRebuild, isRepair } from "../health/repair-policy.ts";
 import { Scrubber } from "../health/scrubber.ts";
 import { GROUPS } from "../metadata/group-entry.ts";
 import { LocalMetadata } from "../metadata/local-metadata.ts";
+import { isLoopback } from "../loopback.ts";
 import { BUILT_IN_KINDS, CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { finishResizes } from "../placement/finish-resizes.ts";
 import { finishAbandonments, onOwnAbandonment, type Abandonment } from "../recovery/abandonment.ts";
@@ -66,7 +67,7 @@ import { assertNotAbandoned, readAbandoned, recordOwnAbandonment } from "./aband
 import { AddressChange } from "./address-change.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import { Drain } from "./drain.ts";
-import { afterListening, isLoopback, isSecondCluster, withCommands } from "./founding.ts";
+import { afterListening, isSecondCluster, withCommands } from "./founding.ts";
 import { groupOptionsOn } from "./group-limits.ts";
 import { LeaderTasks } from "./leader-tasks.ts";
 import { NodeClient } from "./node-client.ts";
@@ -80,6 +81,7 @@ import {
   type StartingNode,
   NODE_NAMES,
 } from "./node-options.ts";
+import { checkAccess } from "./open-access.ts";
 import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
 import { addReportService } from "./report-service.ts";
 import { StoredMembers } from "./stored-members.ts";
@@ -102,7 +104,6 @@ const NO_SECURITY: ClusterSecurity = {
   isMember: undefined,
   hasAllPermissions: () => true,
   isAdmin: () => true,
-  namesAdmins: false,
 };
 
 /**
@@ -186,9 +187,10 @@ const INVALID_OPTIONS = "invalid options";
 
 type Settings = ReturnType<typeof resolve>;
 
-/** Fills in the defaults. Throws for invalid labels, group or storage options, and for a kind whose name is taken. */
+/** Fills in the defaults. Throws for an unprotected address, for invalid labels, group or storage options, and for a kind whose name is taken. */
 function resolve(options: NodeOptions<unknown>) {
   const { clusterId, nodeId, members, listen, advertise, logger = SILENT, rpc = {} } = options;
+  checkAccess(options);
   const labels = labelsOf(options);
   encodeNodeEntry(labels);
   const kinds = new GroupKinds();
@@ -387,6 +389,7 @@ class NodeHost {
       metadata: source,
       members: this.#members,
       client,
+      ignoresRoles: () => security.serverOptions.auth !== undefined && !acl.isOn,
     });
     addReportService(commands, {
       health,
@@ -429,7 +432,14 @@ class NodeHost {
     }
     addWitnessService(commands, group, stateMachine);
     leaderTasks.add((term) => finishResizes(term, group, source, client, groupsLogger));
-    addAclService(commands, { group, acl, security, logger: auditLogger, audit: this.#audit });
+    addAclService(commands, {
+      group,
+      acl,
+      security,
+      leaderTasks,
+      logger: auditLogger,
+      audit: this.#audit,
+    });
     return {
       ...node,
       configGroup: group,
@@ -506,7 +516,7 @@ class NodeHost {
   #serveTrees({ group, stateMachine, log, snapshots }: ConfigGroup): LocalAcl {
     const { raft, directory, client, guard } = this.node;
     const commands = raft.commands(CONFIG_GROUP_ID);
-    const acl = new LocalAcl(stateMachine);
+    const acl = new LocalAcl(stateMachine, () => raft.isFoundedWithLogins);
     this.#storedAcl = new StoredAcl(group, log);
     const age = new AclAge(group, () => confirmAcl(group, () => client.witnessRaft));
     const { security, logger } = this.#settings;

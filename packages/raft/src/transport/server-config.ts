@@ -111,7 +111,8 @@ export interface RaftServerConfig {
   readonly rpcClient?: Omit<ClientOptions, "address" | "identity">;
   /**
    * Whether a peer with this authenticated identity may act as a member; see `auth` in `dt/rpc`. It must
-   * be synchronous, and only `true` allows the peer. Default: any peer that claims to be one.
+   * be synchronous, and only `true` allows the peer. Required with `rpcServer.auth`. Without `rpcServer.authorize`,
+   * only these identities may also administer the groups.
    */
   readonly isMember?: IsMember | undefined;
   /**

@@ -2,7 +2,14 @@ import assert from "node:assert/strict";
 import { RpcClient, RpcError, tokenAuth, tokenCredentials, tokenDigest } from "@dt/rpc";
 import { describe, test } from "vitest";
 import { runCounter } from "../../examples/counter.ts";
-import { MemoryLog, RaftError, RaftServer } from "../../src/index.ts";
+import {
+  createStateMachine,
+  MemoryLog,
+  RaftAdmin,
+  RaftClient,
+  RaftError,
+  RaftServer,
+} from "../../src/index.ts";
 import {
   MEMBER_ADDRESS_COMMAND,
   MESSAGE_KINDS,
@@ -127,6 +134,30 @@ describe("raft server", () => {
       AS_MEMBER,
     );
     await assert.rejects(client.connect(), { remoteCode: "DT_RAFT_MEMBER_IDENTITY" });
+  });
+
+  test("with logins, requires isMember, and lets only members administer", async () => {
+    const [port = 0] = await freePorts(1);
+    const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+    const tokens = ["node", "alice"].map((name) => ({ name, sha256: tokenDigest(name) }));
+    const rpcServer = { auth: { mechanisms: [tokenAuth(tokens)] } };
+    const config = { clusterId: "mine", nodeId: 1, members, rpcServer };
+    assert.throws(() => new RaftServer(config), { code: "DT_RAFT_OPTIONS", message: /isMember/u });
+    await using server = new TestServer({ ...config, isMember: ({ name }) => name === "node" });
+    const stateMachine = createStateMachine({ state: { total: 0 }, apply: () => 0 });
+    const group = await server.addGroup({ groupId: 1, stateMachine, log: new MemoryLog() });
+    await server.listen();
+    await group.waitForLeader();
+    const observers = [{ nodeId: 9, host: "127.0.0.1", port: 1 }];
+    const addObserver = async (token: string): Promise<void> => {
+      const rpc = { auth: tokenCredentials(token, { allowPlaintext: true }) };
+      await using client = new RaftClient({ endpoints: members, rpc, timeoutMs: 60_000 });
+      await new RaftAdmin(client, 1).changeMembers({ voters: members, observers }, { force: true });
+    };
+    await assert.rejects(addObserver("alice"), /DENIED/u);
+    assert.equal(group.configuration.members.length, 1);
+    await addObserver("node");
+    assert.equal(group.configuration.members.length, 2);
   });
 
   test("accepts members only with a permitted authenticated identity", async () => {

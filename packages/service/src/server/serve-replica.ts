@@ -40,6 +40,7 @@ const PASSED = [
   "storage",
   "rpc",
   "security",
+  "insecure",
   "logger",
   "onFailed",
   "seeds",

@@ -106,7 +106,7 @@ export class Cluster {
       listen: { host: "0.0.0.0", port: PORT },
       dataDir: DATA_DIR,
       raft: { ...settings["raft"], maxLevel: this.maxLevel },
-      ...(isSecured && { auth: AUTH }),
+      ...(isSecured ? { auth: AUTH } : { insecure: true }),
     };
     machine.files = {
       [CONFIG_FILE]: JSON.stringify(config),

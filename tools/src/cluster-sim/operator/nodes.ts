@@ -22,12 +22,7 @@ export async function install(cluster: Cluster, random: SimRandom): Promise<void
   for (let count = 0; count < observers; count++) {
     await addNode(cluster, true);
   }
-  const grants = [
-    "grant app write /",
-    "grant app write / --topic",
-    "user scram:app --add app",
-    "enable",
-  ];
+  const grants = ["grant app write /", "grant app write / --topic", "user scram:app --add app"];
   for (const line of isSecured ? grants : []) {
     await cluster.complete(`auth ${line}`);
   }

@@ -34,6 +34,7 @@ export type ClusterSearch = (
 export interface FoundingParts {
   readonly nodeId: NodeId;
   readonly members: readonly Member[];
+  readonly hasLogins: boolean;
   readonly logger: Logger;
   readonly search: ClusterSearch | undefined;
   /** Keeps connections to these nodes, whichever groups they belong to. */
@@ -76,6 +77,11 @@ export class Founding {
   /** True until this node's part in a new cluster is durable. Its groups neither campaign nor receive messages meanwhile. */
   get isHeld(): boolean {
     return this.#isHeld;
+  }
+
+  /** False until this node has the record of its cluster's founding. A restored cluster and one of 0.6.0 have none. */
+  get hadLogins(): boolean {
+    return this.#state.kind === "founded" && this.#state.hasLogins === true;
   }
 
   /** Why this node does not serve, or null. */
@@ -252,7 +258,7 @@ export class Founding {
 
   /** Returns null unless this node may found the cluster now. */
   #newRecord(): ClusterRecord | null {
-    const { nodeId, members } = this.#parts;
+    const { nodeId, members, hasLogins } = this.#parts;
     const founders: Record<NodeId, string> = {};
     for (const { nodeId: id } of members) {
       const peer = id === nodeId ? undefined : this.#parts.connectedPeer(id);
@@ -262,7 +268,7 @@ export class Founding {
       founders[id] = (peer === undefined ? this.#stores?.ownStore : announcedStore(peer)) ?? "";
     }
     const id = randomBytes(16).toString("hex");
-    return this.#missing().length === 0 ? { id, foundedMs: Date.now(), founders } : null;
+    return this.#missing().length === 0 ? { id, foundedMs: Date.now(), founders, hasLogins } : null;
   }
 
   #meetWhileWaiting(
@@ -343,8 +349,8 @@ export class Founding {
   }
 
   /** Other nodes learn of the record only once it is durable, because a crash could otherwise found a second cluster. */
-  #adopt({ id, foundedMs, founders }: ClusterRecord): void {
-    const record = { id, foundedMs, founders };
+  #adopt({ id, foundedMs, founders, hasLogins }: ClusterRecord): void {
+    const record = { id, foundedMs, founders, hasLogins };
     this.#announced = this.#state;
     this.#state = { kind: "founded", ...record };
     this.#wake?.();

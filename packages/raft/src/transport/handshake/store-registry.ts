@@ -18,6 +18,8 @@ export interface ClusterRecord {
   readonly foundedMs: number;
   /** The store of each initial member. Empty for one without a data directory. */
   readonly founders: Readonly<Record<NodeId, string>>;
+  /** Whether the founding node required logins. */
+  readonly hasLogins?: boolean | undefined;
 }
 
 /** A node of an older cluster has dialed this one. @internal */

@@ -26,6 +26,22 @@ export const SESSION_CALL_COMMAND = 67;
 /** Asks any node for a group's location; see locate.ts. 68 is the backup command. */
 export const LOCATE_COMMAND = 69;
 
+const LAST_ADMIN_COMMAND = 95;
+const CLIENT_COMMANDS: ReadonlySet<number> = new Set([
+  STATUS_COMMAND,
+  OPEN_SESSION_COMMAND,
+  SESSION_CALL_COMMAND,
+  LOCATE_COMMAND,
+]);
+
+/** Whether a command is for replication (16 to 31) or administration (64 to 95), and ordinary clients do not need it. */
+export function isPrivilegedCommand(command: number): boolean {
+  const isReserved =
+    (command >= FIRST_MESSAGE_COMMAND && command <= ADMIN_COMMAND) ||
+    (command >= FETCH_COMMAND && command <= LAST_ADMIN_COMMAND);
+  return isReserved && !CLIENT_COMMANDS.has(command);
+}
+
 export const MESSAGE_KINDS: readonly MessageKind[] = Object.values(MessageKind);
 
 export function messageCommand(kind: MessageKind): number {
