@@ -162,7 +162,7 @@ it("a node warns before its certificate expires, and keeps its credentials if SI
       "the certificate of CN=node expired at",
     ],
     [{ "ca.crt": "" }, "no certificate in PEM format"],
-    [{ users: "" }, "the file has no users"],
+    [{ users: "alice" }, "expected a name and a value"],
   ];
   for (const [index, [files, reason]] of bad.entries()) {
     for (const [name, text] of Object.entries({ ...GOOD, ...files })) {

@@ -80,6 +80,13 @@ beforeAll(async () => {
       auth: scramCredentials("alice", "wonderland"),
     },
   });
+  const rpc = { tls: { ca: authority.cert }, auth: scramCredentials("root", "of all") };
+  await using admin = new RaftClient({ endpoints: cluster.nodes, rpc, timeoutMs: TIMEOUT_MS });
+  const acl = new ClusterAcl(admin);
+  await acl.grant("writer", "write", "/");
+  for (const user of ["scram:alice", "scram:bob"]) {
+    await acl.assign(user, ["writer"]);
+  }
 });
 
 afterAll(() => cluster.close());

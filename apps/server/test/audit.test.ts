@@ -54,7 +54,6 @@ test("releases are recorded under the login, without values, and outlive their n
   await treeOf(root).put("configuration", "other keys are not recorded");
   await treeOf(root).delete("config", { recursive: true });
   expect(await linesOf(root)).toEqual([
-    'scram:root permissions switch ok {"isOn":true}',
     expect.stringMatching(/^scram:root permissions roles\/shop ok .*config\/shop/u),
     expect.stringMatching(/^scram:root permissions users\/scram.*alice ok .*shop/u),
     "scram:alice publish shop/web ok release 1",

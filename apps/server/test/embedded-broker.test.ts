@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ClusterAcl } from "@dt/cluster";
 import { ClusterAdmin } from "@dt/cluster";
 import { connect, type ConnectOptions } from "@dt/mq";
 import { startBroker } from "@dt/mq/broker";
@@ -81,6 +82,9 @@ test("connect logs in with a token or a client certificate", async () => {
   await using admin = await login({ tls: { ca: cert, cert, key }, auth: certificateCredentials() });
   await using shop = await login({ token });
   await admin.createTopic("orders");
+  const acl = new ClusterAcl(admin.raft);
+  await acl.grant("shop", "write", "orders", "topics");
+  await acl.assign("token:shop", ["shop"]);
   await expect(shop.createTopic("other")).rejects.toMatchObject({ status: Status.denied });
   expect(await shop.topic("orders").send("apple")).toEqual({ partition: 0, offset: 0 });
   for (const options of [{ token: "wrong" }, { auth: certificateCredentials() }, {}]) {

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterAcl, CONFIG_GROUP_ID } from "@dt/cluster";
-import { KvClient } from "@dt/kv";
+import { connect, KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
@@ -54,6 +54,9 @@ test.for(["added logins later", "disabled permissions"])(
     const first = await startNodes(1, 1, hadLogins ? { auth } : {}, directory);
     if (hadLogins) {
       await new ClusterAcl(clientOf("node", first)).turn(false);
+    } else {
+      await using kv = await connect(`127.0.0.1:${first[0]!.port}`, { timeoutMs: TIMEOUT_MS });
+      await kv.put("color", "blue");
     }
     await first[0]!.server.close();
     const nodes = await startNodes(1, 1, { auth }, directory);

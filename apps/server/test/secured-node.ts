@@ -61,7 +61,7 @@ export async function startSecured(
   };
   const acl = new ClusterAcl(connect("root"));
   await until("the ACL", () =>
-    acl.turn(true).then(
+    acl.show().then(
       () => true,
       () => null,
     ),

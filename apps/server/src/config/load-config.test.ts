@@ -101,7 +101,7 @@ describe("aliases", () => {
     [
       "of an undefined anchor",
       `${MINIMAL}log: { level: *nothing }\n`,
-      /^line 9, .* the alias is not defined$/u,
+      /^line 10, .* the alias is not defined$/u,
     ],
     ["of their own parent", `${MINIMAL}log: &log { level: [*log] }\n`, /is circular$/u],
     ["that expand excessively", MINIMAL + copies.join(""), /^Excessive alias count/u],
@@ -126,6 +126,7 @@ cluster:
   members: [{ id: 1, host: "\${HOST:10.0.0.1}", port: 7001 }]
 node: { id: "\${NODE}" }
 dataDir: \${ROOT:/srv}/dt/$\${x}
+insecure: true
 `;
 
   it("are substituted as strings and as numbers", () => {
@@ -159,6 +160,7 @@ cluster: { id: demo, join: true }
 node: { id: 4 }
 listen: { host: 10.0.0.4, port: 7001 }
 dataDir: data
+insecure: true
 `;
 
   it("has an address and no members", () => {
@@ -334,7 +336,7 @@ extra: 1
 
   it("is rejected for duplicate keys", () => {
     const [first] = problemsOf(`${MINIMAL}dataDir: other\n`);
-    expect(first?.message).toMatch(/^line 9, column 1: Map keys must be unique/u);
+    expect(first?.message).toMatch(/^line 10, column 1: Map keys must be unique/u);
   });
 
   it("is rejected when the file cannot be read", () => {
