@@ -1,5 +1,5 @@
 # Generated from deploy/chart. Three dt nodes, one in each pod. Replace the image, and set a storage class if the default does not fit.
-# Clients in the same namespace connect to dt:7001. For TLS and logins, use the chart.
+# Clients in the same namespace connect to dt:7001. Every pod can read and change all data. For TLS and logins, use the chart.
 # Source: dt/templates/disruption-budget.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -43,15 +43,14 @@ data:
       api: false
       console: false
       listen:
-        host: 0.0.0.0
+        host: '::'
         port: 9101
     listen:
-      host: 0.0.0.0
+      host: '::'
       port: 7001
     node:
       id: auto
-    reload:
-      everySeconds: 10
+      rejoin: true
 ---
 # Source: dt/templates/services.yaml
 apiVersion: v1
@@ -114,7 +113,7 @@ spec:
       labels: {"app":"dt"}
       annotations:
         # A changed configuration restarts the pods, one at a time.
-        checksum/config: 7ed8cb3cf571d93ea4fc6ed5d2d6d82e7026e3a38291597f2badec462ea8ba9e
+        checksum/config: 1145b3772b6b47741ad21d4b629fa7d7364887467f9cd68c7983b1459b7eeebd
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -158,6 +157,7 @@ spec:
                 fieldRef: { fieldPath: spec.nodeName }
             - name: DT_CLUSTER_SEED
               value: dt-all:7001
+            - { name: DT_INSECURE, value: "1" }
             # These variables configure the dt command, for preStop and `kubectl exec`.
             - { name: DT_ENDPOINTS, value: "$(POD_NAME).dt:7001" }
           ports:

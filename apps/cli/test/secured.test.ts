@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
+import { ClusterAcl } from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
 import { RpcClient, RpcError, RpcServer, scramCredentials } from "@dt/rpc";
 import { startCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
