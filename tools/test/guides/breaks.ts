@@ -12,7 +12,24 @@ export interface Break {
 }
 
 /** A release empties this list. */
-export const BREAKS: readonly Break[] = [];
+export const BREAKS: readonly Break[] = [
+  {
+    page: "docs/guides/kubernetes.md",
+    find: "```sh background\nkube-apiserver",
+    replace: [
+      "```sh",
+      "export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=trusted.crt ETCDCTL_CERT=node-1.crt ETCDCTL_KEY=node-1.key",
+      "etcdctl role add kube --command-timeout 60s",
+      'etcdctl role grant-permission kube readwrite "" --prefix --command-timeout 60s',
+      "dt auth user mtls:kube --add kube --endpoints 127.0.0.1:7001 --tls-ca trusted.crt --tls-cert node-1.crt --tls-key node-1.key",
+      "```",
+      "",
+      "```sh background",
+      "kube-apiserver",
+    ].join("\n"),
+    step: "Grant the roles before the clients start.",
+  },
+];
 
 /** Returns the source with the edits. Throws for an edit that does not apply, or that the changelog lacks. */
 export function withEdits(source: Source, breaks: readonly Break[], changelog: string): Source {
