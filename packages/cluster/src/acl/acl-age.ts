@@ -1,17 +1,27 @@
 // Hot path while authentication is on: `isRecent`, per request.
 import type { RaftGroup, ReadWaiter } from "@dt/raft";
+import type { AclSource } from "./acl-source.ts";
 
 /** A replica of the ACL is used for this long after it was last known to be complete. It is longer than an election. */
 export const MAX_AGE_MS = 5000;
-/** The voters are asked if the leader has not responded for this long, and at most this often. */
+/** Other nodes are asked if the leader has not responded for this long, and at most this often. */
 const VOTERS_MS = 250;
 
-/** Tracks when this node's replica of the ACL last had every committed change. */
+interface AclAgeParts {
+  readonly group: Pick<RaftGroup, "read" | "freshness">;
+  readonly source: Pick<AclSource, "copy">;
+  /** See `confirmAcl`. */
+  readonly askVoters: () => Promise<boolean>;
+  /** Gives the source a recent copy if some node has one. Never rejects. */
+  readonly fetchCopy: () => Promise<void>;
+}
+
+/** Tracks when this node's permissions last had every committed change, and renews them while they are in use. */
 export class AclAge {
-  readonly #group: Pick<RaftGroup, "read" | "freshness">;
-  readonly #askVoters: () => Promise<boolean>;
+  readonly #parts: AclAgeParts;
+  /** The time of this node's own replica. */
   #completeMs = -Infinity;
-  /** When the voters may be asked. Infinity while they are being asked. */
+  /** When other nodes may be asked. Infinity while they are being asked. */
   #votersMs = -Infinity;
   #hasReadFailed = false;
   /** The start of the read in flight, or null. */
@@ -29,46 +39,57 @@ export class AclAge {
     },
   };
 
-  /** `askVoters` is `confirmAcl`. */
-  constructor(group: Pick<RaftGroup, "read" | "freshness">, askVoters: () => Promise<boolean>) {
-    this.#askVoters = askVoters;
-    this.#group = group;
+  constructor(parts: AclAgeParts) {
+    this.#parts = parts;
   }
 
-  /** Whether the replica has caught up since the node started. Until then, it may be as old as the last snapshot. */
+  /** Whether the permissions have caught up since the node started. Until then, they may be as old as the last snapshot. */
   get hasCaughtUp(): boolean {
-    return this.#completeMs > -Infinity || this.isRecent;
+    return this.#completeMs > -Infinity || this.isRecent || this.#parts.source.copy !== null;
   }
 
-  /** Whether the replica is at most `MAX_AGE_MS` old. */
+  /** Whether the permissions are at most `MAX_AGE_MS` old. */
   get isRecent(): boolean {
     const nowMs = performance.now();
-    if (nowMs - this.#completeMs > MAX_AGE_MS / 2) {
-      this.#update(nowMs);
-    }
-    return nowMs - this.#completeMs <= MAX_AGE_MS;
-  }
-
-  #update(nowMs: number): void {
-    this.#completeMs = Math.max(this.#completeMs, nowMs - this.#group.freshness().ageMs);
-    // Rare heartbeats prove too little.
     if (nowMs - this.#completeMs <= MAX_AGE_MS / 2) {
-      return;
+      return true;
     }
-    if (this.#askedMs === null) {
-      this.#askedMs = nowMs;
-      this.#group.read(this.#waiter, true);
-    }
+    this.#askLeader(nowMs);
+    const copyMs = this.#parts.source.copy?.completeMs ?? -Infinity;
+    const ageMs = nowMs - Math.max(this.#completeMs, copyMs);
     const isLeaderSilent = this.#hasReadFailed || nowMs - (this.#askedMs ?? nowMs) > VOTERS_MS;
-    if (isLeaderSilent && nowMs >= this.#votersMs) {
-      void this.#confirmWithVoters(nowMs);
+    if (ageMs > MAX_AGE_MS / 2 && isLeaderSilent && nowMs >= this.#votersMs) {
+      void this.#askOthers(nowMs);
+    }
+    return ageMs <= MAX_AGE_MS;
+  }
+
+  /** The age of this node's own replica. It asks only the leader, so two outdated nodes do not keep asking each other. */
+  replicaAgeMs(): number {
+    const nowMs = performance.now();
+    this.#askLeader(nowMs);
+    return nowMs - this.#completeMs;
+  }
+
+  #askLeader(nowMs: number): void {
+    const { group } = this.#parts;
+    this.#completeMs = Math.max(this.#completeMs, nowMs - group.freshness().ageMs);
+    // Rare heartbeats prove too little.
+    if (nowMs - this.#completeMs > MAX_AGE_MS / 2 && this.#askedMs === null) {
+      this.#askedMs = nowMs;
+      group.read(this.#waiter, true);
     }
   }
 
-  async #confirmWithVoters(startMs: number): Promise<void> {
+  async #askOthers(startMs: number): Promise<void> {
+    const { source, askVoters, fetchCopy } = this.#parts;
     this.#votersMs = Infinity;
-    if (await this.#askVoters()) {
+    // A denial waits for the nodes that are unreachable, and a replica that needed a copy will get another denial.
+    const copyMs = source.copy?.completeMs ?? -Infinity;
+    if (startMs - copyMs > MAX_AGE_MS && (await askVoters())) {
       this.#completeMs = Math.max(this.#completeMs, startMs);
+    } else {
+      await fetchCopy();
     }
     this.#votersMs = startMs + VOTERS_MS;
   }

@@ -31,7 +31,6 @@ export class AclGuard implements KvGuard {
   #stored: StoredAcl | null = null;
   /** Every request may use the last known permissions. */
   #allowsStale = false;
-  #onOutdated: () => void = () => {};
   /** Keyed by the identity object of a connection. Null means that the ACL does not apply. */
   #principals = new WeakMap<AuthIdentity, Principal | null>();
   #revision = -1;
@@ -47,9 +46,7 @@ export class AclGuard implements KvGuard {
     age: AclAge,
     stored: StoredAcl | null = null,
     allowsStale: boolean = false,
-    onOutdated: () => void = () => {},
   ): void {
-    this.#onOutdated = onOutdated;
     this.#allowsStale = allowsStale;
     this.#acl = acl;
     this.#age = age;
@@ -139,15 +136,12 @@ export class AclGuard implements KvGuard {
   #isCurrentFor(identity: AuthIdentity, isStaleRead: boolean): boolean {
     const isStale = isStaleRead || this.#allowsStale;
     const age = this.#age;
-    const isCurrent =
+    return (
       age === null ||
       (isStale || !this.isOn ? age.hasCaughtUp : age.isRecent) ||
       this.#principalOf(identity) === null ||
-      (isStale && this.#stored?.isLastKnown === true);
-    if (!isCurrent) {
-      this.#onOutdated();
-    }
-    return isCurrent;
+      (isStale && this.#stored?.isLastKnown === true)
+    );
   }
 
   async #awaitCurrent(identity: AuthIdentity, isStale: boolean): Promise<void> {

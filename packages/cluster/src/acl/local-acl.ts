@@ -1,6 +1,5 @@
 // Hot path: `isOn` and `quotasOf`, per request.
-import { type KvStateMachine } from "@dt/kv";
-import { valuesIn, type LocalValue } from "@dt/kv/internal";
+import type { LocalValue } from "@dt/kv/internal";
 import {
   decodeQuotas,
   decodeRole,
@@ -17,6 +16,7 @@ import {
   type RoleEntry,
   type UserEntry,
 } from "./acl-entry.ts";
+import type { AclSource } from "./acl-source.ts";
 import { Principal } from "./principal.ts";
 
 const NOBODY = new Principal([]);
@@ -27,9 +27,9 @@ interface Seen<T> {
   readonly revision: number;
 }
 
-/** The ACL in this node's replica of the cluster metadata. Reading it sends no message, and decodes only what has changed. */
+/** The ACL as this node knows it. Reading it sends no message, and decodes only what has changed. */
 export class LocalAcl {
-  readonly #tree: KvStateMachine["directory"];
+  readonly #source: AclSource;
   #revision = -1;
   readonly #isOnByDefault: () => boolean;
   #storedSwitch: boolean | null = null;
@@ -41,9 +41,9 @@ export class LocalAcl {
   #principals = new Map<string, Principal>();
 
   /** `isOnByDefault` applies while no switch is stored. */
-  constructor(stateMachine: KvStateMachine, isOnByDefault: () => boolean = () => false) {
+  constructor(source: AclSource, isOnByDefault: () => boolean = () => false) {
     this.#isOnByDefault = isOnByDefault;
-    this.#tree = stateMachine.directory;
+    this.#source = source;
   }
 
   /** The revision of the cluster metadata. */
@@ -110,15 +110,16 @@ export class LocalAcl {
   }
 
   #follow(): void {
-    const tree = this.#tree;
-    if (tree.revision === this.#revision) {
+    const source = this.#source;
+    const { revision } = source;
+    if (revision === this.#revision) {
       return;
     }
-    this.#revision = tree.revision;
-    this.#roles = readEntries(tree, ROLES, this.#roles, decodeRole);
-    this.#users = readEntries(tree, USERS, this.#users, decodeUser);
+    this.#revision = revision;
+    this.#roles = readEntries(source, ROLES, this.#roles, decodeRole);
+    this.#users = readEntries(source, USERS, this.#users, decodeUser);
     this.#principals = new Map();
-    const others = new Map(Array.from(valuesIn(tree, ACL_ROOT), (value) => [value.key, value]));
+    const others = new Map(Array.from(source.valuesIn(ACL_ROOT), (value) => [value.key, value]));
     const turn = others.get(SWITCH_KEY);
     // An invalid value must not disable the ACL.
     this.#storedSwitch = turn === undefined ? null : decodeSwitch(turn.copyValue())?.isOn !== false;
@@ -139,13 +140,13 @@ export class LocalAcl {
 
 /** Decodes only what has changed. An invalid entry grants nothing. */
 function readEntries<T>(
-  tree: KvStateMachine["directory"],
+  source: AclSource,
   at: string,
   known: ReadonlyMap<string, Seen<T>>,
   decode: (bytes: Buffer) => T | null,
 ): ReadonlyMap<string, Seen<T>> {
   const entries = new Map<string, Seen<T>>();
-  for (const value of valuesIn(tree, at)) {
+  for (const value of source.valuesIn(at)) {
     const name = nameIn(value.key);
     const before = known.get(name);
     const { modRevision: revision } = value;

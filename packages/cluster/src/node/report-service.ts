@@ -2,6 +2,7 @@ import { messageOf } from "@dt/codec/internal";
 import { asServiceError, RaftError, type GroupStatus, type Logger } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import type { AclSender } from "../acl/acl-transfer.ts";
 import { REPORT_COMMANDS } from "../commands.ts";
 import type { ReplicaCheck } from "../consistency/replica-check.ts";
 import {
@@ -33,6 +34,7 @@ interface ReportSources {
   readonly space: Pick<DiskGuard, "isLow">;
   readonly underReplicated: () => NodeReport["underReplicated"];
   readonly isAclUnchanged: (index: number) => Promise<boolean>;
+  readonly aclSender: AclSender;
   readonly ports: readonly string[];
   /** The data directory, and its abandoned nodes at the start. */
   readonly directory: DataDirectory;
@@ -55,6 +57,7 @@ export function addReportService(
     space,
     underReplicated,
     isAclUnchanged,
+    aclSender,
     ports,
     directory,
     abandoned: stored,
@@ -76,9 +79,12 @@ export function addReportService(
     ...(abandoned.length > 0 && { abandoned: { nodeIds: abandoned } }),
   });
   const service = {
-    report: async ({ firstGroupId = 0, caller, aclIndex, withHealth }: ReportRequest) => {
+    report: async ({ firstGroupId = 0, caller, aclIndex, aclPart, withHealth }: ReportRequest) => {
       if (caller !== undefined) {
         await announcer.store(caller);
+      }
+      if (aclPart !== undefined) {
+        return { ...report(firstGroupId), aclPart: aclSender.partOf(aclPart) };
       }
       return aclIndex === undefined
         ? { ...report(firstGroupId), ...(withHealth === true && { health: health.report() }) }

@@ -18,7 +18,8 @@ import { AclAge } from "../acl/acl-age.ts";
 import { confirmAcl, isAclUnchanged } from "../acl/acl-changes.ts";
 import { ACL_ROOT } from "../acl/acl-entry.ts";
 import { AclGuard } from "../acl/acl-guard.ts";
-import { AclHandover } from "../acl/acl-handover.ts";
+import { AclSource } from "../acl/acl-source.ts";
+import { AclSender, fetchAcl } from "../acl/acl-transfer.ts";
 import { addAclService } from "../acl/acl-service.ts";
 import { explainDenials } from "../acl/command-access.ts";
 import { DenialLog } from "../acl/denial-log.ts";
@@ -360,7 +361,7 @@ class NodeHost {
     const commands = raft.commands(CONFIG_GROUP_ID);
     const auditLogger = node.loggerFor("audit");
     this.#startAudit(config, auditLogger);
-    const acl = this.#serveTrees(config);
+    const { acl, aclSender } = this.#serveTrees(config);
     const source = new LocalMetadata(group, stateMachine);
     this.#metadata = source;
     addLocateCommand(raft.rpc.commands, (id) => source.locateOrRemoved(id));
@@ -403,6 +404,7 @@ class NodeHost {
       space,
       underReplicated,
       isAclUnchanged: (index) => isAclUnchanged(group, log, index),
+      aclSender,
       ports: this.#settings.ports,
       directory,
       abandoned,
@@ -513,28 +515,35 @@ class NodeHost {
   }
 
   /** Serves the configuration tree and the cluster metadata, under the ACL that it returns. */
-  #serveTrees({ group, stateMachine, log, snapshots }: ConfigGroup): LocalAcl {
+  #serveTrees({ group, stateMachine, log, snapshots }: ConfigGroup): {
+    acl: LocalAcl;
+    aclSender: AclSender;
+  } {
     const { raft, directory, client, guard } = this.node;
     const commands = raft.commands(CONFIG_GROUP_ID);
-    const acl = new LocalAcl(stateMachine, () => raft.isFoundedWithLogins);
+    const source = new AclSource(stateMachine.directory, () => guard.renew());
+    const acl = new LocalAcl(source, () => raft.isFoundedWithLogins);
     this.#storedAcl = new StoredAcl(group, log);
-    const age = new AclAge(group, () => confirmAcl(group, () => client.witnessRaft));
     const { security, logger } = this.#settings;
-    const handover = new AclHandover({
-      raft,
+    const age = new AclAge({
       group,
-      age,
-      logger,
-      client: () => client.witnessRaft,
+      source,
+      askVoters: () => confirmAcl(group, () => client.witnessRaft),
+      fetchCopy: async () => {
+        const others = group.configuration.members.filter(({ nodeId }) => nodeId !== raft.nodeId);
+        try {
+          source.adopt(await fetchAcl(client.witnessRaft, others, source.copy));
+        } catch (err) {
+          logger.debug({ err }, "failed to copy the permissions of another node");
+        }
+      },
     });
-    guard.follow(acl, age, this.#storedAcl, security.allowStalePermissions, () =>
-      handover.onOutdated(),
-    );
+    guard.follow(acl, age, this.#storedAcl, security.allowStalePermissions);
     const hasSpace = (): boolean => this.#space.hasSpace;
     addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
     addDirectoryCommands(commands, group, stateMachine);
     addBackupService(commands, { group, snapshots, identity: () => directory.identity });
-    return acl;
+    return { acl, aclSender: new AclSender(stateMachine.directory, () => age.replicaAgeMs()) };
   }
 
   #followMetadata(

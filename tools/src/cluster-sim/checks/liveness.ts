@@ -73,10 +73,6 @@ function reportCauses(
   victims: readonly Machine[],
   names: readonly string[],
 ): string[] {
-  const outdated = [
-    ...subjectsWithoutPermissions(cluster, victims),
-    ...subjectsOnVictims(cluster, victims),
-  ];
   const full = groupsOn(cluster.machines).flatMap(({ entry, subject, voters }) =>
     entry?.kind === "partition" &&
     victims.some(({ disk, nodeId }) => disk.isFull && voters.includes(nodeId))
@@ -85,57 +81,13 @@ function reportCauses(
   );
   return names.filter((name) => {
     const needs = activities.find((each) => each.name === name)?.needs ?? [];
-    const causes = [
-      ...(needs.some((need) => outdated.includes(need))
-        ? ["a leader has outdated permissions"]
-        : []),
-      ...(full.includes(needs[0] ?? "") ? ["one replica of a partition has a full disk"] : []),
-    ];
-    causes.forEach((cause) =>
-      cluster.world.fail("liveness", `a quorum does not serve, because ${cause}`),
-    );
-    return causes.length === 0;
+    const isFull = full.includes(needs[0] ?? "");
+    if (isFull) {
+      const cause = "one replica of a partition has a full disk";
+      cluster.world.fail("liveness", `a quorum does not serve, because ${cause}`);
+    }
+    return !isFull;
   });
-}
-
-/**
- * A victim can keep leading the config group although it reaches no other replica of some group. Those replicas then miss changes
- * of the permissions, and reject requests as docs/operations/security.md describes.
- */
-function subjectsWithoutPermissions(cluster: Cluster, victims: readonly Machine[]): string[] {
-  const [{ leader, replicas }, ...others] = groupsOn(cluster.machines);
-  if (!cluster.layout.isSecured || leader === undefined || !victims.includes(leader.machine)) {
-    return [];
-  }
-  const current = replicas.filter(
-    ({ machine, appliedIndex }) =>
-      !victims.includes(machine) && appliedIndex >= leader.appliedIndex - 1,
-  );
-  return current.length === 0
-    ? []
-    : others
-        .filter(({ voters }) => !current.some(({ nodeId }) => voters.includes(nodeId)))
-        .map(({ subject }) => subject);
-}
-
-/**
- * A victim whose small packets pass can reach the witness, and then has the only copy of new entries. Once its permissions are
- * outdated, it rejects requests and has no successor.
- */
-function subjectsOnVictims(cluster: Cluster, victims: readonly Machine[]): string[] {
-  const [config, ...others] = groupsOn(cluster.machines);
-  const isOutdated = (machine: Machine): boolean =>
-    cluster.layout.isSecured &&
-    victims.includes(machine) &&
-    config.replicas.some(
-      (each) =>
-        each.machine === machine && each.appliedIndex < (config.leader?.appliedIndex ?? 0) - 1,
-    );
-  return others
-    .filter(
-      ({ leader }) => leader !== undefined && leader.degradedMs > 0 && isOutdated(leader.machine),
-    )
-    .map(({ subject }) => subject);
 }
 
 /** A node that names only itself keeps its Kafka clients, so it must be a majority alone. */

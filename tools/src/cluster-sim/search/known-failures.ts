@@ -27,12 +27,6 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     seed: 1,
   },
   {
-    id: "leader-keeps-outdated-permissions",
-    failure: /^liveness: a quorum does not serve, because a leader has outdated permissions/u,
-    focus: ["secured", "messages", "mtu", "one-link", "balance"],
-    seed: null,
-  },
-  {
     id: "moved-replica-keeps-its-files",
     failure: /^leftover: \S+ keeps the files of moved group \d+ \((ledger|machine)\)$/u,
     focus: ["machine", "resize"],

@@ -24,18 +24,48 @@ function leaderOf(cluster: Cluster, at: number): Machine {
   return groupsOn(cluster.machines)[at]?.leader?.machine ?? assert.fail("no leader");
 }
 
-function cutFromConfigLeader(cluster: Cluster, machine: Machine): void {
+function cutFromConfigLeader(cluster: Cluster, machine: Machine): () => void {
   const ends = new Set<unknown>([machine, leaderOf(cluster, 0)]);
-  cluster.world.network.impair((from, to) => from !== to && ends.has(from) && ends.has(to), CUT);
+  return cluster.world.network.impair(
+    (from, to) => from !== to && ends.has(from) && ends.has(to),
+    CUT,
+  );
 }
 
-function put(cluster: Cluster): Promise<number> {
+function put(cluster: Cluster, value: string = "value"): Promise<number> {
   const { user, password = "" } = cluster.login("app");
   const rpc = user === undefined ? {} : { auth: scramCredentials(user, password) };
   return cluster.program(() => {
     const raft = new RaftClient({ endpoints: cluster.endpoints, timeoutMs: 20_000, rpc });
-    return new KvClient(raft, { groupId: 2, session: true }).put("key", "value");
+    return new KvClient(raft, { groupId: 2, session: true }).put("key", value);
   });
+}
+
+/** Grants and revokes while the leader of tree 2 misses the config group's entries, and once more after `heal`. */
+async function followsPermissions(
+  cluster: Cluster,
+  leader: Machine,
+  heal: () => void,
+): Promise<void> {
+  const change = async (command: string): Promise<void> => {
+    await cluster.complete(`auth ${command} / --group 2`);
+    await cluster.world.sleep(5100);
+  };
+  await change("grant app write");
+  for (let i = 0; i < 5; i++) {
+    await put(cluster);
+    await cluster.world.sleep(3000);
+  }
+  await change("revoke app");
+  await assert.rejects(put(cluster), { code: "DT_KV_DENIED" });
+  const [config] = groupsOn(cluster.machines);
+  const replica = config.replicas.find(({ machine }) => machine === leader);
+  assert.ok((replica?.appliedIndex ?? Infinity) < (config.leader?.appliedIndex ?? 0));
+  assert.equal(leaderOf(cluster, 1), leader);
+  heal();
+  await settle(cluster);
+  await change("grant app write");
+  await put(cluster);
 }
 
 export const SCENARIOS: Scenarios = {
@@ -52,33 +82,25 @@ export const SCENARIOS: Scenarios = {
     assert.equal(leaderOf(cluster, 1), follower);
   },
 
-  async "a node that misses a change of permissions transfers its leadership"(world) {
+  async "a leader that is cut off from the config group's leader follows the permissions"(world) {
     const cluster = await startCluster(world, { isSecured: true });
     const [leader, follower] = await addPair(cluster);
-    await cluster.complete("auth grant app write / --group 2");
-    cutFromConfigLeader(cluster, leader);
-    await world.sleep(10_000);
-    await put(cluster);
-    await world.sleep(10_000);
-    assert.equal(leaderOf(cluster, 1), leader);
-    await cluster.complete("auth grant guest read public");
-    await world.sleep(10_000);
-    assert.equal(await put(cluster), 2);
-    assert.equal(leaderOf(cluster, 1), follower);
+    await cluster.complete(`cluster drain ${follower.nodeId} --yes --no-require-quorum`);
+    const heal = cutFromConfigLeader(cluster, leader);
+    await followsPermissions(cluster, leader, heal);
   },
 
-  async "such a node does not transfer its leadership to a drained node"(world) {
+  async "a degraded leader with a wrong MTU follows the permissions"(world) {
     const cluster = await startCluster(world, { isSecured: true });
-    const [leader, follower] = await addPair(cluster);
-    await cluster.complete(`cluster drain ${follower.nodeId} --yes`);
-    await world.sleep(3000);
-    const term = groupsOn(cluster.machines)[1]?.leader?.term;
-    cutFromConfigLeader(cluster, leader);
-    // The delay limits the rate of the client's retries.
-    world.network.impair(() => true, { delayMs: 20 });
+    const [leader] = await addPair(cluster);
     await cluster.complete("auth grant app write / --group 2");
-    await world.sleep(10_000);
-    await assert.rejects(put(cluster), { code: /^DT_RAFT_(NO_LEADER|OUTCOME_UNKNOWN)$/u });
-    assert.equal(groupsOn(cluster.machines)[1]?.leader?.term, term);
+    const heal = inject(cluster, "mtu", [leader]);
+    // Only the leader has this entry, so no other node can take over.
+    await put(cluster, "x".repeat(5000));
+    // This entry blocks its replica of the config group, and the permissions no longer fit in a packet.
+    await cluster.complete(`auth grant guest read ${"long/".repeat(150)}a`);
+    await cluster.complete(`auth grant guest read ${"long/".repeat(150)}b`);
+    await cluster.complete("auth revoke app / --group 2");
+    await followsPermissions(cluster, leader, heal);
   },
 };
