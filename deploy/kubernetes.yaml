@@ -163,7 +163,7 @@ spec:
           ports:
             - { name: dt, containerPort: 7001 }
             - { name: http, containerPort: 9101 }
-          # Passes while a long log is read, but not while the initial members wait for each other.
+          # Passes while a long log is read, but not while a new pod waits for its id.
           startupProbe:
             httpGet: { path: /livez, port: http, scheme: HTTP }
             periodSeconds: 5

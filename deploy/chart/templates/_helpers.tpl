@@ -16,7 +16,7 @@ etcd: { port: 2379 }
 kafka: { port: 9092 }
 serviceAccount: { create: false, annotations: {} }
 serviceMonitor: { labels: {}, interval: 30s }
-backup: { schedule: "0 3 * * *", keepDays: 14, resources: { requests: { cpu: 100m, memory: 256Mi } } }
+backup: { schedule: "0 3 * * *", messages: all, keepDays: 14, resources: { requests: { cpu: 100m, memory: 256Mi } } }
 storage: { whenScaled: Retain }
 podSecurityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: { type: RuntimeDefault } }
 securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }

@@ -77,7 +77,7 @@ spec:
           command: [sleep, infinity]
           workingDir: /var/lib/dt
           {{- else }}
-          # Passes while a long log is read, but not while the initial members wait for each other.
+          # Passes while a long log is read, but not while a new pod waits for its id.
           startupProbe:
             httpGet: { path: /livez, port: http, scheme: {{ $scheme }} }
             periodSeconds: 5
