@@ -22,7 +22,7 @@ describe("a member that restarts without its data", () => {
     c.disk = new FaultyDisk();
     await Promise.all([a.start(members, [1]), c.start(members, [1])]);
     // This member would complete a majority, so it must not count.
-    await until(() => rejections(a) >= 6);
+    await until(() => c.server?.refusal);
     expect(takesPart(c)).toBe(false);
     expect(statusOf(a, 1).role).not.toBe("leader");
     await b.start(members, [1]);

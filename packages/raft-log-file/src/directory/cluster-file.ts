@@ -18,7 +18,7 @@ const STOP_NAME = "stopped-by-older-cluster";
 export async function openClusterFile(
   fileSystem: FileSystem,
   directory: string,
-  hasPeers: boolean,
+  hasPeers: () => boolean,
 ): Promise<FoundingStore> {
   const path = join(directory, CLUSTER_NAME);
   const stopFile = join(directory, STOP_NAME);

@@ -45,7 +45,7 @@ export class PeerRegistry {
   ): Promise<PeerRegistry> {
     const stores = await MemberFile.open(fileSystem, directory, STORES);
     const starts = await MemberFile.open(fileSystem, directory, STARTS);
-    const founding = await openClusterFile(fileSystem, directory, stores.nodeIds.length > 0);
+    const founding = await openClusterFile(fileSystem, directory, () => stores.nodeIds.length > 0);
     return new PeerRegistry(own, stores, starts, founding);
   }
 

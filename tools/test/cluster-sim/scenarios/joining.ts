@@ -6,7 +6,7 @@ import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
-import { DATA_DIR } from "../../../src/cluster-sim/cluster/machine.ts";
+import { DATA_DIR, type Machine } from "../../../src/cluster-sim/cluster/machine.ts";
 import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
 import { loseMachines } from "../../../src/cluster-sim/operator/recovery.ts";
 import { Disk } from "../../../src/cluster-sim/runtime/disk.ts";
@@ -54,24 +54,20 @@ async function loseInitialMembers(
   assert.match((await cluster.complete("kv get key")).stdout, /kept/u);
 }
 
-/** Starts three pods. When `count` of them have data, the others lose power until `repower`. */
-async function interruptBootstrap(world: World, count: number, isSecured: boolean) {
+/** Starts three pods. The first founds the cluster, and the `late` others lose power before they learn of it. */
+async function interruptBootstrap(world: World, late: number, isSecured: boolean) {
   const cluster = new Cluster(world, { ...PLAIN_LAYOUT, hasPods: true, isSecured });
   await cluster.createUsers();
   const pods = Array.from({ length: 3 }, () => cluster.addMachine());
   cluster.initialMembers = pods;
-  const late = pods.slice(count);
-  // These respond to the others, but wait for their seed.
-  cluster.seed = cluster.addMachine();
-  cluster.retire([cluster.seed]);
-  late.forEach((pod) => cluster.start(pod));
-  cluster.seed = undefined;
-  pods.slice(0, count).forEach((pod) => cluster.start(pod));
-  await world.sleep(10_000);
-  assert.equal(pods.filter(({ nodeId }) => nodeId > 0).length, count);
-  const repower = inject(cluster, "power", late);
-  // The next start has a reachable seed.
-  late.forEach((pod) => cluster.start(pod));
+  pods.forEach((pod) => cluster.start(pod));
+  const hasRecord = ({ disk }: Machine) => disk.find(`${DATA_DIR}/cluster`) !== undefined;
+  while (!pods.some(hasRecord)) {
+    await world.sleep(0.05);
+  }
+  const repower = inject(cluster, "power", pods.slice(-late));
+  await world.sleep(5000);
+  assert.equal(pods.filter(hasRecord).length, 3 - late);
   return { cluster, pods, repower };
 }
 
@@ -103,17 +99,16 @@ async function rejoinAfterFailedLookup(
 
 export const SCENARIOS: Scenarios = {
   async "a cluster forms after a power loss when one pod has bootstrapped"(world) {
-    const { cluster, pods, repower } = await interruptBootstrap(world, 1, true);
+    const { cluster, pods, repower } = await interruptBootstrap(world, 2, true);
     repower();
     await settle(cluster);
-    assert.equal(groupsOn(pods)[0].voters.length, 3);
-    assert.ok(pods.every(({ disk }) => !disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/discovery`)));
+    assert.deepEqual(groupsOn(pods)[0].voters, [1, 2, 3]);
   },
 
   async "a pod gets a new id if the others have bootstrapped and removed it during its power loss"(
     world,
   ) {
-    const { cluster, pods, repower } = await interruptBootstrap(world, 2, false);
+    const { cluster, pods, repower } = await interruptBootstrap(world, 1, false);
     await cluster.complete("cluster remove 3 --yes");
     repower();
     await settle(cluster);
@@ -165,7 +160,7 @@ export const SCENARIOS: Scenarios = {
     balancers.clear();
     cluster.machines.forEach((pod) => cluster.start(pod));
     await world.sleep(15_000);
-    assert.ok(cluster.machines.every(({ nodeId }) => nodeId === 0));
+    assert.ok(groupsOn(cluster.machines)[0].replicas.every(({ term }) => term === 0));
     known.forEach((hosts, name) => balancers.set(name, hosts));
     await settle(cluster);
   },

@@ -19,8 +19,8 @@ import { announcedStore } from "./store-check.ts";
 import type { ClusterRecord, FoundingStore, StoreRegistry } from "./store-registry.ts";
 
 const RETRY_MS = 500;
-const FIRST_WARNING_MS = 10_000;
-const WARNING_INTERVAL_MS = 30_000;
+/** The log names the missing members at once, and then as a warning at this interval. */
+const WARNING_INTERVAL_MS = 15_000;
 
 /**
  * Looks for an existing cluster beyond the initial members. It is called repeatedly while the node waits. With `isLast`, the result
@@ -168,7 +168,7 @@ export class Founding {
 
   #isRestoredAlone(): boolean {
     const stores = this.#stores;
-    return Boolean(stores?.ownHistory) && !stores?.founding?.hasPeers && !this.#parts.hasLeader();
+    return Boolean(stores?.ownHistory) && !stores?.founding?.hasPeers() && !this.#parts.hasLeader();
   }
 
   #storedState({
@@ -195,7 +195,7 @@ export class Founding {
       }
       return { kind: "founded", ...record };
     }
-    if (hasPeers || this.#stores?.ownHistory || (hasVoted && given.length > 0)) {
+    if (hasPeers() || this.#stores?.ownHistory || (hasVoted && given.length > 0)) {
       return { kind: "unidentified" };
     }
     return given.length === 0 ? { kind: "joining" } : { kind: "waiting", members: given };
@@ -219,7 +219,7 @@ export class Founding {
   async #wait(): Promise<void> {
     const { logger, search } = this.#parts;
     const { signal } = this.#closing;
-    let warnMs = performance.now() + FIRST_WARNING_MS;
+    let warnMs = 0;
     const isWaiting = (): boolean =>
       this.#state.kind === "waiting" && this.#stopped === null && !signal.aborted;
     while (isWaiting()) {
@@ -237,8 +237,9 @@ export class Founding {
       }
       const missing = this.#missing().map(addressText);
       if (missing.length > 0 && performance.now() >= warnMs) {
+        const message = "waiting for all initial members before bootstrapping the cluster";
+        logger[warnMs === 0 ? "info" : "warn"]({ missing }, message);
         warnMs = performance.now() + WARNING_INTERVAL_MS;
-        logger.warn({ missing }, "this node has no data, and waits for all initial members");
       }
       if (isLast || this.#newRecord() === null) {
         await this.#pause();

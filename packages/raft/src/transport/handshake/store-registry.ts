@@ -35,8 +35,8 @@ export interface FoundingStore {
   readonly isCorrupt: boolean;
   /** Some group has a term above 0. */
   readonly hasVoted: boolean;
-  /** The node has been connected to another member. */
-  readonly hasPeers: boolean;
+  /** Whether the node has been connected to another member by now. */
+  readonly hasPeers: () => boolean;
   readonly stop: StopReason | null;
   /** The path of the file that holds `stop`. */
   readonly stopFile: string;
