@@ -62,7 +62,7 @@ test("an idle client does not fail over to a group that a node has added for its
   expect(client.endpoints().map(({ port }) => port)).not.toContain(second.member.port);
 });
 
-test("an idle client forgets the other nodes when its endpoint adds a group for itself", async () => {
+test("after its endpoint has added a group for itself, a client uses other nodes only for their known groups", async () => {
   const { first, client, ping } = await startCluster();
   await first.addLocalGroup();
   // The search refreshes the nodes.

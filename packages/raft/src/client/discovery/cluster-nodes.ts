@@ -22,6 +22,8 @@ export class ClusterNodes {
   /** Null until the client first needs them. */
   #nodes: readonly MemberAddress[] | null = null;
   #clusterId = "";
+  /** The cluster metadata has assigned the ids of all groups of the node that sent the list. */
+  #hasUniqueIds = false;
   /** The ids of the nodes that have listed their peers. */
   readonly #met = new Set<number>();
   /** The groups that the client has lost. */
@@ -38,6 +40,7 @@ export class ClusterNodes {
   note({ known, clusterId, nodeId }: StatusReply): void {
     if (known !== undefined) {
       this.#nodes = [...known.nodes, ...known.peers].filter(hasAddress);
+      this.#hasUniqueIds = known.nodes.length > 0;
       this.#met.add(nodeId);
       this.#clusterId = clusterId;
     }
@@ -110,7 +113,7 @@ export class ClusterNodes {
       member.nodeId !== nodeId && this.#met.has(member.nodeId);
     return (
       clusterId === this.#clusterId &&
-      ((known?.nodes.length ?? 0) > 0 ||
+      ((this.#hasUniqueIds && (known?.nodes.length ?? 0) > 0) ||
         groups.some(({ configuration }) => configuration?.members.some(isMet)) ||
         (await this.#isInMetadata(client)))
     );
