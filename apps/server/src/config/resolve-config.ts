@@ -96,7 +96,9 @@ function complete(
     ...(node.rejoin && { rejoins: true }),
     ...(cluster.seed && { seed: cluster.seed }),
     ...(!node.failoverBehindProxy && { failoverBehindProxy: false }),
-    ...(node.deleteMovedReplicas && { deleteMovedReplicas: true }),
+    ...(node.deleteMovedReplicas !== undefined && {
+      deleteMovedReplicas: node.deleteMovedReplicas,
+    }),
     ...labelsOf(node),
     members: Object.freeze(members),
     dataDir: resolve(baseDir, dataDir),

@@ -215,9 +215,9 @@ export const SECTIONS = {
           "and join as a new node. The directory's parent must be writable. The node runs with its old data until a leader confirms the removal.",
       ),
     deleteMovedReplicas: boolean()
-      .default(false)
+      .optional()
       .describe(
-        "Delete the files of a registered kind's replica after it has moved to another node, as for the built-in kinds.",
+        "Whether the files of a registered kind's replica are deleted after it has moved to another node. By default they are, unless the kind keeps a store outside its `directory`.",
       ),
     failoverBehindProxy: boolean()
       .default(true)

@@ -106,8 +106,8 @@ export interface ReconcilerParts {
   readonly records: Pick<GroupRecords, "read" | "write" | "remove" | "purge" | "remains">;
   readonly hosted: HostedGroups;
   readonly moved: MovedReplicas;
-  /** Whether a replica of this kind is deleted after it has moved to another node. */
-  readonly deletesMoved: (kind: string) => boolean;
+  /** Whether a replica of this kind is deleted after it has moved to another node. Undefined if that depends on the replica. */
+  readonly deletesMoved: (kind: string) => boolean | undefined;
   /** Whether a recovery on this node has abandoned a node that the metadata may still list. No group adds it. */
   readonly isGone: (nodeId: number) => boolean;
   readonly logger: Logger;
@@ -332,13 +332,28 @@ export class GroupReconciler {
     }
   }
 
-  #stepOf({ groupId, record }: ReconciledGroup, seen: SeenEntry | null): Step {
+  #stepOf(replica: ReconciledGroup, seen: SeenEntry | null): Step {
+    const { groupId, record } = replica;
     const isMissing = seen === null && !this.#hasConfirmed && record !== null;
     const before =
       isMissing && record.entry !== null
         ? { entry: record.entry, revision: record.revision }
         : null;
-    return nextStep(groupId, this.#parts.nodeId, record, before ?? seen, this.#parts.deletesMoved);
+    return nextStep(groupId, this.#parts.nodeId, record, before ?? seen, () =>
+      this.#mayDelete(replica),
+    );
+  }
+
+  /** A store outside the replica's directory would outlive the log, and the replica could not start again if the group returned. */
+  #mayDelete({ groupId, record }: ReconciledGroup): boolean {
+    const { hosted, deletesMoved } = this.#parts;
+    if (!record?.entry) {
+      return false;
+    }
+    const hasStore = hosted.hasStore(groupId) ?? record.hasStore ?? true;
+    return (
+      deletesMoved(record.entry.kind) ?? (!hasStore || hosted.hasDirectory(groupId, record.entry))
+    );
   }
 
   #note(replica: ReconciledGroup, step: Step): void {
@@ -546,17 +561,18 @@ export class GroupReconciler {
 
   async #stopMoved(replica: ReconciledGroup): Promise<void> {
     const { groupId } = replica;
-    await this.#store(replica, { phase: "left" });
+    const hasStore = this.#parts.hosted.hasStore(groupId) ?? replica.record?.hasStore;
+    await this.#store(replica, { phase: "left", hasStore });
     await this.#parts.hosted.stop(groupId);
     replica.group = null;
-    this.#parts.logger.info({ groupId }, "node left the group; its data is kept");
+    this.#parts.logger.info({ groupId }, "node left the group");
   }
 
   /** Gives up the files of a moved replica once the group does not need them. Returns whether that step has started. */
   #release(replica: ReconciledGroup, entry: GroupEntry | undefined, revision: number): boolean {
     const { groupId, record } = replica;
-    const { hosted, moved, deletesMoved } = this.#parts;
-    if (entry === undefined || record?.files !== undefined || !deletesMoved(entry.kind)) {
+    const { hosted, moved } = this.#parts;
+    if (entry === undefined || record?.files !== undefined || !this.#mayDelete(replica)) {
       return false;
     }
     const replacement = moved.replacementOf(groupId, entry);

@@ -22,6 +22,7 @@ const RECORD = z.object({
   revision: z.int().min(0),
   phase: z.enum(["here", "left", "removing"]),
   files: z.enum(["deleting", "deleted", "abandoned"]).optional(),
+  hasStore: z.boolean().optional(),
   began: z.array(z.object({ nodeId: z.int(), host: z.string(), port: z.int() })),
 });
 

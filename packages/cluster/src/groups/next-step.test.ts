@@ -66,7 +66,7 @@ describe("a group's data", () => {
       const restarted = seen({ incarnation: 9, firstTerm: 2 ** 24, members }, 11);
       for (const local of [record(), record({ phase: "left" })]) {
         expect(nextStep(2, NODE, local, restarted, () => true).kind).toBe("set-aside");
-        // An application's kind needs `deleteMovedReplicas`.
+        // Not so a replica whose files must stay.
         expect(stepOf(local, restarted).code).toBe("DT_SERVER_GROUP_OTHER");
       }
     }

@@ -17,6 +17,8 @@ export interface GroupRecord {
    * entries. The record outlasts `deleted` ones, because a returning initial member must not start the group again.
    */
   readonly files?: "deleting" | "deleted" | "abandoned" | undefined;
+  /** Whether the state machine had a store when the node left. Releases up to 0.6.0 did not record it. */
+  readonly hasStore?: boolean | undefined;
   /** The initial voters of this replica. Empty for a node that was added later. */
   readonly began: readonly Member[];
 }
@@ -56,7 +58,7 @@ export function nextStep(
   nodeId: number,
   local: GroupRecord | null,
   seen: SeenEntry | null,
-  deletesMoved: (kind: string) => boolean = () => false,
+  mayDelete: () => boolean = () => false,
 ): Step {
   if (local?.phase === "removing") {
     return { kind: "remove" };
@@ -95,12 +97,12 @@ export function nextStep(
   if (incarnation <= removed || (local.files === "deleted" && incarnation < entry.incarnation)) {
     return { kind: "remove" };
   }
-  // Any other kind may keep files elsewhere, and would serve them in the emptied group.
+  // A kind that keeps its store elsewhere would serve it in the emptied group.
   // The node that starts the group has no choice, and the recovery's plan has named it.
   if (
     incarnation < entry.incarnation &&
     entry.firstTerm !== undefined &&
-    (deletesMoved(local.entry.kind) || entry.founders?.includes(nodeId) === true)
+    (mayDelete() || entry.founders?.includes(nodeId) === true)
   ) {
     return { kind: "set-aside" };
   }

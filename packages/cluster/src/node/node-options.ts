@@ -67,9 +67,9 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   /** The group kinds that this node can host besides `tree` and `flat`, by name. */
   readonly kinds?: Readonly<Record<string, GroupKind>> | undefined;
   /**
-   * Deletes the log, the snapshots and the `directory` of an application's replica after it has moved to another node, as for the built-in
-   * kinds. A kind that stores files elsewhere must then delete them when `onReplicaClosed` gets `moved`. Replicas that are not running
-   * get no such call. A few small files with the term and the vote must stay. Default: false.
+   * Whether the log, the snapshots and the `directory` of an application's replica are deleted after it has moved to another node.
+   * Default: yes, unless its state machine has a `store` and its kind has never read `directory`, so that the database may be elsewhere.
+   * With true, such a kind must delete its database when `onReplicaClosed` gets `moved`. Replicas that are not running get no such call.
    */
   readonly deleteMovedReplicas?: boolean | undefined;
   /** See `RaftServerConfig.failoverBehindProxy` of `dt/raft`. Default: true. */

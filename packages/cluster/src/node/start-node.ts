@@ -207,9 +207,9 @@ function resolve(options: NodeOptions<unknown>) {
     links: { failoverBehindProxy: options.failoverBehindProxy },
     labels,
     kinds,
-    deletesMoved: (kind: string): boolean =>
-      options.deleteMovedReplicas === true ||
-      (BUILT_IN_KINDS.includes(kind) && options.kinds?.[kind] === undefined),
+    deletesMoved: (kind: string): boolean | undefined =>
+      (BUILT_IN_KINDS.includes(kind) && options.kinds?.[kind] === undefined) ||
+      options.deleteMovedReplicas,
     logger,
     rpc,
     group: resolveGroupOptions(options.group ?? {}),

@@ -9,6 +9,8 @@ export const ETCD_VERSION = "3.5.24";
 export const CLUSTER_VERSION = "3.5.0";
 /** More revisions than any history can hold. */
 const ALL_REVISIONS = 1e9;
+/** One page. etcdctl 3.6 divides by the size, so a node without a replica cannot report 0. */
+const MIN_DB_BYTES = 4096;
 
 export async function memberList(store: EtcdStore): Promise<Plain> {
   const [members] = await Promise.all([store.host.members(), store.host.refreshTerm?.()]);
@@ -29,7 +31,7 @@ export async function status(store: EtcdStore): Promise<Plain> {
   if (hasLeader) {
     await store.revision();
   }
-  const bytes = await store.host.diskBytes();
+  const bytes = Math.max(MIN_DB_BYTES, await store.host.diskBytes());
   return {
     header: store.header(),
     version: ETCD_VERSION,

@@ -27,12 +27,6 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     seed: 1,
   },
   {
-    id: "moved-replica-keeps-its-files",
-    failure: /^leftover: \S+ keeps the files of moved group \d+ \((ledger|machine)\)$/u,
-    focus: ["machine", "resize"],
-    seed: 1,
-  },
-  {
     id: "stalled-worker-uses-the-only-attempt",
     failure: /^jobs: one-attempt job \S+ vanished after its worker stalled$/u,
     focus: ["jobs", "clients", "balance"],

@@ -91,7 +91,7 @@ export const MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: "cluster/groups/group-reconciler.js",
-        find: "!deletesMoved(entry.kind)",
+        find: "!this.#mayDelete(replica)",
         replace: "true",
       },
     ],
