@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { startNode } from "@dt/cluster";
+import { ClusterAdmin, startNode } from "@dt/cluster";
 import { addAbandoned, askNodes } from "@dt/cluster/internal";
 import { addBroker } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
@@ -32,9 +32,22 @@ test("the status of five nodes names the groups and ports that tolerate fewer th
     });
     onTestFinished(() => node.close());
   }
+  await using raft = new RaftClient({ endpoints: members });
   const env = { DT_ENDPOINTS: `127.0.0.1:${members[0]?.port}` };
   const dt = (...argv: string[]) => run([...argv, "--timeout", String(TIMEOUT_MS)], { env });
   expect(await dt("mq", "topic", "create", "orders", "--replicas", "5")).toMatchObject({ code: 0 });
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  const coordinators = async () =>
+    (await admin.status()).groups.filter(({ kind }) => kind === "consumers");
+  const counts = async () =>
+    (await coordinators()).map(
+      ({ members, wantedReplicas }) => `${members.length} of ${wantedReplicas}`,
+    );
+  // The coordinators follow the voters of the config group, until an operator chooses a count.
+  expect(await counts()).toEqual(["5 of 5", "5 of 5", "5 of 5"]);
+  const ids = (await coordinators()).map(({ groupId }) => groupId);
+  await admin.setReplicas(ids, 3);
+  expect(await counts()).toEqual(["3 of 3", "3 of 3", "3 of 3"]);
   const { stdout } = await dt("cluster", "status");
   expect(stdout.split("\n").slice(2)).toEqual([
     "5 nodes can tolerate 2 failures, but these parts tolerate only:",
@@ -48,7 +61,6 @@ test("the status of five nodes names the groups and ports that tolerate fewer th
   await dt("cluster", "set-replicas", "5", "--group", weakParts[0].groups.join());
   expect((await dt("cluster", "status")).stdout).not.toContain("coordinators");
 
-  await using raft = new RaftClient({ endpoints: members });
   const [first] = await askNodes(raft, members, TIMEOUT_MS);
   expect(first?.report?.abandoned).toEqual({ nodeIds: [9] });
 });

@@ -92,6 +92,7 @@ export {
   problemOfReplicas,
   describeUnderReplication,
 } from "./metadata/wanted-replicas.ts";
+export { ETCD_STORE_KEY, etcdGroupIn } from "./metadata/system-groups.ts";
 export { parseEntry } from "./metadata/parse-entry.ts";
 export { validGroups, wantedGroups } from "./metadata/valid-groups.ts";
 export { addAbandoned } from "./node/abandoned-nodes.ts";

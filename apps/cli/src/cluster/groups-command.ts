@@ -9,7 +9,6 @@ import {
 import { COORDINATOR_KIND, failureDomains, FLAT_KIND, PARTITION_KIND } from "@dt/cluster/internal";
 import { TopicAdmin } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
-import { findStore } from "@dt/server/internal";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
@@ -203,7 +202,7 @@ async function useOf(raft: RaftClient, { groupId, entry }: ListedGroup): Promise
     case COORDINATOR_KIND:
       return "it stores the offsets of consumer groups; delete those with dt mq group delete";
     case FLAT_KIND:
-      return (await findStore(raft, "etcd"))?.groupId === groupId
+      return (await new GroupAdmin(raft).etcdGroupId()) === groupId
         ? "it is the store of the etcd port; delete its keys instead"
         : null;
     case PARTITION_KIND: {

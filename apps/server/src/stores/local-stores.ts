@@ -1,20 +1,16 @@
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
-import { FLAT_KIND, groupEntriesIn, TREE_KIND } from "@dt/cluster/internal";
+import {
+  ETCD_STORE_KEY,
+  etcdGroupIn,
+  FLAT_KIND,
+  groupEntriesIn,
+  TREE_KIND,
+} from "@dt/cluster/internal";
 import { asServiceError, RaftError } from "@dt/raft";
 import { addService } from "@dt/rpc";
-import * as z from "zod";
 import { valuesIn } from "@dt/kv/internal";
 import { StoresDefinition, type FindStore, type StoreInfo } from "../gen/stores.ts";
 import { CONFIG_STORE, ETCD_STORE } from "./store.ts";
-
-/** The cluster metadata key that names the group of the etcd store. */
-export const ETCD_STORE_KEY = "etcd/store";
-const ENTRY = z.object({ group: z.int().min(2) });
-
-/** Parses the value of `ETCD_STORE_KEY`. */
-export function etcdGroupOf(value: Buffer): number {
-  return ENTRY.parse(JSON.parse(value.toString())).group;
-}
 
 /** The cluster's key-value stores, according to this node's replica of the cluster metadata. */
 export class LocalStores {
@@ -38,8 +34,7 @@ export class LocalStores {
   get all(): readonly StoreInfo[] {
     const { directory } = this.#node.configState;
     if (directory.revision !== this.#revision) {
-      const value = this.etcdValue(ETCD_STORE_KEY);
-      const etcdId = value === null ? 0 : etcdGroupOf(value);
+      const etcdId = etcdGroupIn(this.etcdValue(ETCD_STORE_KEY));
       const others = [...groupEntriesIn(directory)]
         .filter(
           ([, { kind, state }]) => state !== "removed" && [TREE_KIND, FLAT_KIND].includes(kind),

@@ -1,4 +1,5 @@
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { systemReplicas } from "../metadata/system-groups.ts";
 import { validEntry, wantedGroups } from "../metadata/valid-groups.ts";
 import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
 import { placeTogether } from "../placement/placement.ts";
@@ -13,18 +14,20 @@ export interface PlacedKind {
 }
 
 /**
- * Adds groups that want `size` replicas. They are placed on reachable nodes if there are enough, and spread evenly
+ * Adds groups that want this many `replicas`, or as many as a system group. They are placed on reachable nodes if there are enough, and spread evenly
  * together with their existing `siblings`, whose leader zones they inherit. Resolves with their ids.
  */
 export async function addPlacedGroups(
   cluster: ClusterAdmin,
   { kind, topic }: PlacedKind,
   count: number,
-  size: number,
+  replicas: number | "system",
   siblings: readonly number[] = [],
 ): Promise<number[]> {
   const topology = await cluster.groups.topology();
   const added = await cluster.groups.addPlanned((listed, reachable, voters, awaited) => {
+    const size = replicas === "system" ? systemReplicas(voters.length) : replicas;
+    const defaultReplicas = replicas === "system" ? size : undefined;
     const existing = wantedGroups(listed).map(({ groupId, entry }) => ({
       groupId,
       members: entry.members,
@@ -41,7 +44,16 @@ export async function addPlacedGroups(
         const members = [...up, ...down].toSorted((a, b) => a - b);
         // Two replicas need a witness, because neither is a majority.
         const hasWitness = members.length === REPLICAS_WITH_WITNESS;
-        return { kind, members, replicas: size, awaited, topic, leaderZones, hasWitness };
+        return {
+          kind,
+          members,
+          replicas: size,
+          defaultReplicas,
+          awaited,
+          topic,
+          leaderZones,
+          hasWitness,
+        };
       },
     );
   }, topic);

@@ -2,6 +2,7 @@ import type { Configuration, Member } from "@dt/raft";
 import { areSameNodes } from "../groups/next-members.ts";
 import type { ListedGroup } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { withSystemReplicas } from "../metadata/system-groups.ts";
 import { validEntry } from "../metadata/valid-groups.ts";
 import {
   countReplicas,
@@ -113,6 +114,8 @@ export interface Listed {
   /** See `GroupAdmin.wantedReplicas`. */
   readonly wantedReplicas: ReadonlyMap<number, number>;
   readonly topology?: Topology;
+  /** See `GroupAdmin.etcdGroupId`. */
+  readonly etcdGroupId?: number;
 }
 
 /** Combines the cluster metadata with the reports of the nodes. */
@@ -174,7 +177,7 @@ function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]):
 }
 
 function otherRows(
-  { groups, withoutWitness, wantedReplicas }: Listed,
+  { groups, withoutWitness, wantedReplicas: stored, etcdGroupId = 0 }: Listed,
   responses: readonly NodeResponse[],
   config: GroupRow,
 ): GroupRow[] {
@@ -183,6 +186,7 @@ function otherRows(
   );
   const nodes = new Set(responses.map(({ nodeId }) => nodeId));
   const abandoned = abandonedIn(responses);
+  const wantedReplicas = withSystemReplicas(stored, groups, etcdGroupId, config.voters.length);
   const cluster = { config, nodes, reachable, abandoned, withoutWitness, wantedReplicas };
   const wanted = new Map(groups.map((group) => [group.groupId, group]));
   const found = Map.groupBy(

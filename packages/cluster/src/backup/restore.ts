@@ -14,6 +14,7 @@ import { discardBlank } from "@dt/raft-log-file/internal";
 import { argumentError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { FLAT_KIND } from "../metadata/names.ts";
+import { hasDefaultReplicas, systemReplicas } from "../metadata/system-groups.ts";
 import { requireQueue } from "../recovery/offline-kinds.ts";
 import { firstRevision, newHistory, readHistory, startOf } from "./history.ts";
 import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./new-directory.ts";
@@ -193,10 +194,12 @@ function flatTerm(term: number, historyId: Buffer): number {
 }
 
 function underReplicated(placed: ReadonlyMap<number, GroupEntry>): RestoredNode["underReplicated"] {
-  return Array.from(placed, ([groupId, { members, replicas = members.length }]) => ({
+  return Array.from(placed, ([groupId, entry]) => ({
     groupId,
-    replicas: members.length,
-    wantedReplicas: replicas,
+    replicas: entry.members.length,
+    wantedReplicas: hasDefaultReplicas(entry)
+      ? systemReplicas(entry.members.length)
+      : (entry.replicas ?? 0),
   })).filter(({ replicas, wantedReplicas }) => replicas < wantedReplicas);
 }
 

@@ -15,6 +15,7 @@ import {
   type ListedGroup,
 } from "./group-entry.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
+import { ETCD_STORE_KEY, etcdGroupIn, withSystemReplicas } from "./system-groups.ts";
 import { validEntry, wantedGroups } from "./valid-groups.ts";
 import { countReplicas, wantedReplicasIn } from "./wanted-replicas.ts";
 
@@ -129,17 +130,27 @@ export class LocalMetadata implements MetadataSource {
   listed(): Listed {
     const groups = this.groups();
     this.#wanted ??= wantedReplicasIn(this.#stateMachine.directory, groups);
+    const store = [...valuesIn(this.#stateMachine.directory, "etcd")].find(
+      ({ key }) => key === ETCD_STORE_KEY,
+    );
     return {
       groups,
       wantedReplicas: this.#wanted,
       withoutWitness: new Set(),
       topology: this.topology(),
+      etcdGroupId: etcdGroupIn(store?.copyValue() ?? null),
     };
   }
 
   /** All under-replicated groups of the cluster. `votersOf` is empty for a group that does not run on this node. */
   underReplicated(votersOf: (groupId: number) => readonly number[]): UnderReplicatedGroup[] {
-    const { groups, wantedReplicas: wanted } = this.listed();
+    const { groups, wantedReplicas: stored, etcdGroupId = 0 } = this.listed();
+    const wanted = withSystemReplicas(
+      stored,
+      groups,
+      etcdGroupId,
+      this.#group.configuration.voters.length,
+    );
     const nodes = new Set(this.#group.configuration.members.map(({ nodeId }) => nodeId));
     return wantedGroups(groups)
       .flatMap(({ groupId, entry }) => {

@@ -87,5 +87,10 @@ function grownEntry(
   const added = spread.choose(replicas - members.length, returned, members);
   return added.length === 0
     ? null
-    : changedEntry(groupId, entry, { members: [...members, ...added], replicas, awaited });
+    : changedEntry(groupId, entry, {
+        members: [...members, ...added],
+        replicas,
+        awaited,
+        isChosen: false,
+      });
 }

@@ -144,8 +144,17 @@ export async function checkReplicaCounts(cluster: Cluster): Promise<void> {
 }
 
 export function missingReplicas({ machines }: Cluster): string[] {
+  const systemReplicas = groupsOn(machines)[0].voters.length >= 5 ? 5 : 3;
   return groupsOn(machines).flatMap((group) => {
-    const { replicas = 0, members = [], founders = [], witness } = group.entry ?? {};
+    const {
+      replicas: stored = 0,
+      defaultReplicas,
+      members = [],
+      founders = [],
+      witness,
+    } = group.entry ?? {};
+    // The stored count of a system group is outdated after a change of the voters.
+    const replicas = stored === defaultReplicas ? systemReplicas : stored;
     if (members.length < Math.min(replicas, machines.length)) {
       return `${nameOf(group)} has ${members.length} of ${replicas} replicas${founders.length <= members.length ? " since its creation" : ""}`;
     }
