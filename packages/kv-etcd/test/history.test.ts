@@ -64,3 +64,34 @@ test("a watch on a quiet key resumes from its progress notification after its st
     responses.some(({ watch_id: id, events }) => id === "1" && events.length === 1),
   );
 });
+
+test("a watch resumes before the history if it has missed nothing, unless a client has compacted", async () => {
+  const client = await connect();
+  const stream = await client.watchClient.watch();
+  onTestFinished(() => stream.cancel());
+  const responses: IWatchResponse[] = [];
+  stream.on("data", (response) => responses.push(response)).on("error", () => {});
+  await client.put("gone/1").value("old");
+  const start = Number((await client.put("quiet/1").value("old")).header.revision) + 1;
+  await client.delete().key("gone/1");
+  await client.put("new/1").value("old");
+  for (let count = 0; count < 72; count++) {
+    await client.put("a").value(MEGABYTE);
+  }
+  await client.put("quiet/2").value("new");
+  let id = 0;
+  const resume = async (name: string): Promise<string> => {
+    const range = { key: Buffer.from(`${name}/`), range_end: Buffer.from(`${name}0`) };
+    const own = String(id++);
+    stream.write({ create_request: { ...range, start_revision: start } });
+    const { canceled, events } = await until(() =>
+      responses.find(({ watch_id, created }) => watch_id === own && !created),
+    );
+    return canceled ? "compacted" : events.map(({ kv }) => kv.key).join();
+  };
+  expect(await resume("quiet")).toBe("quiet/2");
+  expect(await resume("gone")).toBe("compacted");
+  expect(await resume("new")).toBe("compacted");
+  await client.kv.compact({ revision: start + 73 });
+  expect(await resume("quiet")).toBe("compacted");
+});

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { Lane } from "@dt/rpc/internal";
 import { Rejection } from "../rejection.ts";
 import { isKeyAt, readKey, ROOT_KEY, type ByteKey } from "./byte-key.ts";
+import { DroppedDeletes } from "./history/dropped-deletes.ts";
 import { HistoryRestore } from "./history/history-restore.ts";
 import { History } from "./history/history.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -74,7 +75,11 @@ export class Tree implements TreeReader {
     this.#maxNodes = maxNodes;
     this.rules = rules;
     this.#removed = new RemovedNodes(rules);
-    this.history = new History(this.#records, this.#removed);
+    this.history = new History(
+      this.#records,
+      this.#removed,
+      rules.hasDirectories ? null : new DroppedDeletes(),
+    );
     this.history.onFreed = () => this.#scheduleDefragment();
     this.#records.create(this.#root, 0, 0, NO_RECORD, 0, 0);
     this.#nodes.add(this.#root);

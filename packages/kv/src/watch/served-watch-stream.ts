@@ -23,6 +23,7 @@ import { describeDenial, outdatedPermissions } from "../server/denial.ts";
 import type { GroupHandle } from "../server/group-handle.ts";
 import type { KvGuard } from "../server/guard.ts";
 import { keyText } from "../store/byte-key.ts";
+import { isUnchangedBeforeFloor } from "../store/history/unchanged-keys.ts";
 import type { Tree } from "../store/tree.ts";
 import type { ChangeBatch } from "./change-batch.ts";
 import { FeedSender } from "./feed-sender.ts";
@@ -260,7 +261,7 @@ export class ServedWatches implements WatchSubscriber {
       this.#rejectRequest(watch, Rejection.denied);
     } else if ((group.status?.().level ?? HISTORY_LEVEL) < HISTORY_LEVEL) {
       this.#rejectRequest(watch, Rejection.unknownCommand);
-    } else if (watch.from > 0 && watch.from < hub.history.watchFloor) {
+    } else if (watch.from > 0 && watch.from < hub.history.watchFloor && !this.#skipToFloor(watch)) {
       this.#rejectRequest(watch, Rejection.compacted);
     } else if (hub.watchCount >= maxWatches) {
       this.#rejectRequest(watch, Rejection.tooManyWatches);
@@ -274,6 +275,21 @@ export class ServedWatches implements WatchSubscriber {
       return watch;
     }
     return null;
+  }
+
+  /** Moves the start of a watch to the history's floor, if the watch has missed nothing before it. */
+  #skipToFloor(watch: Watch): boolean {
+    const { tree } = this.#parts;
+    const canSkip = isUnchangedBeforeFloor(
+      tree,
+      watch.key,
+      watch.scope !== WatchScope.key,
+      watch.from,
+    );
+    if (canSkip) {
+      watch.from = tree.history.floor;
+    }
+    return canSkip;
   }
 
   /** Starts watches after a linearizable read, so they begin after every write acknowledged before the request. */

@@ -15,10 +15,12 @@
 // - Copying the old record to a log before overwriting it costs about the same with few keys, and more with many.
 // - Storing changes as objects instead of typed arrays costs more in garbage collection than the writes themselves.
 import { Lane } from "@dt/rpc/internal";
+import type { ByteKey } from "../byte-key.ts";
 import { ChangeCursor } from "./change-cursor.ts";
 import { ChangeLog, slotOf } from "./change-log.ts";
 import { NO_CHANGE, oldVersion, type Node } from "../node.ts";
 import type { ChangePage } from "./change-page.ts";
+import type { DroppedDeletes } from "./dropped-deletes.ts";
 import { CHANGE_BYTES, DEFAULT_LIMITS, type HistoryLimits } from "./history-limits.ts";
 import type { RecordSpace } from "../record-space.ts";
 import { readModRevision } from "../record.ts";
@@ -33,6 +35,8 @@ const LINK_MASK = 0x3fff_ffff;
 
 /** The work that a write spends on freeing discarded changes. The rest is freed in later turns. */
 const INLINE_FREE_WORK = 2048;
+/** The most changes before the floor that `mayHaveDeleted` reads in one turn. */
+const MAX_UNFREED_SCAN = 100_000;
 const freeing = new Lane("long");
 
 export type { ChangeCursor } from "./change-cursor.ts";
@@ -84,6 +88,7 @@ export class History {
   #log = new ChangeLog();
   #removed: RemovedNodes;
   #records: RecordSpace;
+  #dropped: DroppedDeletes | null;
   #revision = 0;
   #floor = 1;
   /** The numbers of the first change at the floor and of the first uncommitted change. */
@@ -106,8 +111,9 @@ export class History {
   #retained = Infinity;
   #pinned = Infinity;
 
-  /** The slots of discarded records are released to `records`. */
-  constructor(records: RecordSpace, removed: RemovedNodes) {
+  /** The slots of discarded records are released to `records`, and discarded deletes are noted in `dropped`. */
+  constructor(records: RecordSpace, removed: RemovedNodes, dropped: DroppedDeletes | null = null) {
+    this.#dropped = dropped;
     this.#records = records;
     this.#removed = removed;
   }
@@ -168,6 +174,25 @@ export class History {
       : new ChangeCursor(this.#era, revision, this.#search(revision));
   }
 
+  /** Whether the key, or a key with this prefix, may have been deleted from `revision` up to the floor. */
+  mayHaveDeleted(key: ByteKey, isPrefix: boolean, revision: number): boolean {
+    const log = this.#log;
+    if (this.#first - log.begin > MAX_UNFREED_SCAN) {
+      return true;
+    }
+    for (let number = log.begin; number < this.#first; number++) {
+      const page = log.pageOf(number);
+      const slot = slotOf(number);
+      if (page.afterEnd(slot) === 0 && page.revisionOf(slot) >= revision) {
+        const deleted = page.nodeOf(slot).key;
+        if (isPrefix ? deleted.startsWith(key) : deleted === key) {
+          return true;
+        }
+      }
+    }
+    return this.#dropped?.mayHave(key, isPrefix, revision) ?? true;
+  }
+
   /** Keeps the changes from `revision` on readable for the listener, even below the floor. Infinity releases them. */
   retain(revision: number): void {
     this.#retained = revision === Infinity ? Infinity : this.#search(revision);
@@ -203,6 +228,7 @@ export class History {
     this.#log = other.#log;
     this.#removed = other.#removed;
     this.#records = other.#records;
+    this.#dropped = other.#dropped;
     this.#revision = other.#revision;
     this.#floor = other.#floor;
     this.#first = other.#first;
@@ -379,6 +405,7 @@ export class History {
     this.#revision = revision;
     this.#floor = revision + 1;
     this.#oldest = revision + 1;
+    this.#dropped?.startAt(revision + 1);
   }
 
   /** Continues at a later revision, and discards all changes. Pins stay valid, but all cursors are lost. */
@@ -396,6 +423,7 @@ export class History {
     this.#committed = count;
     this.#floor = floor;
     this.#oldest = floor;
+    this.#dropped?.startAt(floor);
     return this.#log;
   }
 
@@ -502,6 +530,7 @@ export class History {
     }
     if (page.afterEnd(slot) === 0) {
       const node = page.nodeOf(slot);
+      this.#dropped?.add(node.key, page.revisionOf(slot));
       if (this.#removed.find(node.key) === node) {
         this.#removed.remove(node);
       }
