@@ -113,7 +113,7 @@ test.for(["plain", "scram-sha-256"] as const)(
     await until(() =>
       admin
         .connect()
-        .then(admin.listTopics)
+        .then(() => admin.listTopics())
         .catch(() => null),
     );
     reload({ node: secret });
