@@ -6,7 +6,7 @@ export const CliExit = {
   failed: 1,
   /** Invalid arguments or input. Nothing was changed. */
   usage: 2,
-  /** The key does not exist. */
+  /** The key does not exist, or there was no such permission to revoke. */
   notFound: 3,
   /**
    * A comparison of `cas` or `txn` failed, a release conflicted with another change, or `--no-wait` found

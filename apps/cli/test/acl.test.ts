@@ -84,6 +84,17 @@ it("grants, shows and revokes a user's permissions on keys", async () => {
     expect(await run("alice", `auth can-i write ${topic} --topic`)).toMatch(`${response}: `);
   }
   expect(await run("alice", "auth can-i write orders")).toMatch("no: ");
+  for (const line of ["auth revoke dev app", "auth user scram:alcie --remove dev"]) {
+    const env = {
+      DT_ENDPOINTS: cluster.endpoints,
+      DT_USER: "root",
+      DT_PASSWORD_FILE: "root.password",
+    };
+    expect(await dt(line.split(" "), { cwd: directory, env })).toMatchObject({
+      code: 3,
+      stdout: "no change\n",
+    });
+  }
   expect(await run("root", "auth revoke dev app/db")).toBe("done\n");
   expect(await run("alice", "kv get app/db/host")).toMatch(/^1 dt: DT_KV_DENIED: /u);
   expect(await run("root", "cluster status")).not.toContain("not enforced");

@@ -41,7 +41,7 @@ test("the status of five nodes names the groups and ports that tolerate fewer th
     (await admin.status()).groups.filter(({ kind }) => kind === "consumers");
   const counts = async () =>
     (await coordinators()).map(
-      ({ members, wantedReplicas }) => `${members.length} of ${wantedReplicas}`,
+      ({ replicas, wantedReplicas }) => `${replicas} of ${wantedReplicas}`,
     );
   // The coordinators follow the voters of the config group, until an operator chooses a count.
   expect(await counts()).toEqual(["5 of 5", "5 of 5", "5 of 5"]);

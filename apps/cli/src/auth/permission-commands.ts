@@ -66,7 +66,12 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
     .description("add or remove a user's roles; without a user, list all users")
     .argument("[user]", "kind:name, such as scram:alice, token:ci or mtls:node-1")
     .option("--add <roles>", "roles to add, separated by commas", splitList, [])
-    .option("--remove <roles>", "roles to remove, separated by commas", splitList, [])
+    .option(
+      "--remove <roles>",
+      "roles to remove, separated by commas; exits with 3 if the user lacks one",
+      splitList,
+      [],
+    )
     .action((user: string | undefined, options: UserOptions) =>
       userCommand(context, user, options),
     );
@@ -91,20 +96,28 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
       await noteEnforcement(context, await readRules(context, options).catch(unlessDenied));
     });
   spaceCommand(auth, "revoke")
-    .description("revoke a role's permission on a prefix")
+    .description(
+      "revoke a role's permission on a prefix; exits with 3 if it has none on exactly that prefix",
+    )
     .addArgument(ROLE)
     .addArgument(PREFIX)
     .addOption(NAMESPACE)
-    .action((role: string, prefix: string, options: SpaceOptions) =>
-      changeEach(
+    .action(async (role: string, prefix: string, options: SpaceOptions) => {
+      const isChanged = await changeEach(
         context,
         prefix,
         options,
         async (acl, key) =>
           (await acl.revoke(role, key, spaceOf(options))) ||
           revokeBytePrefix(acl, role, prefix, options),
-      ),
-    );
+      );
+      if (!isChanged) {
+        await notRevoked(
+          context,
+          `role ${role} has no permission on exactly ${prefix || "/"}; list them with dt auth role`,
+        );
+      }
+    });
   groupCommand(auth, "quota")
     .description("set a quota on a prefix; without limits, list all quotas")
     .addArgument(PREFIX)
@@ -131,21 +144,28 @@ function grantedPrefix(text: string): string {
 }
 
 /** Changes the permission on a prefix, or on each key of a namespace. */
-function changeEach(
+async function changeEach(
   context: CliContext,
   prefix: string,
   options: SpaceOptions,
   apply: (acl: ClusterAcl, key: string) => Promise<number>,
-): Promise<void> {
+): Promise<boolean> {
   const keys =
     options.namespace === true ? new ReleaseKeys(trimKey(prefix)).own : [trimKey(prefix)];
-  return change(context, options, async (acl) => {
-    let revision = 0;
+  let revision = 0;
+  await change(context, options, async (acl) => {
     for (const key of keys) {
-      revision = await apply(acl, key);
+      revision = Math.max(revision, await apply(acl, key));
     }
     return revision;
   });
+  return revision > 0;
+}
+
+/** A mistyped revocation leaves the access in place, so it must not look like a success. */
+async function notRevoked(context: CliContext, reason: string): Promise<void> {
+  await print(context.terminal.stderr, `dt: ${reason}\n`);
+  context.exitCode = CliExit.notFound;
 }
 
 function groupCommand(auth: Command, name: string): Command {
@@ -203,6 +223,13 @@ async function userCommand(
   // A role may be assigned before its first grant, so an unknown role is not an error.
   const rules = await readRules(context, options);
   await change(context, options, (acl) => acl.assign(user, add, remove));
+  const held = rules.users.find(({ name }) => name === user)?.roles ?? [];
+  for (const role of remove.filter((removed) => !held.includes(removed))) {
+    await notRevoked(
+      context,
+      `${user} did not have the role ${role}; list the users with dt auth user`,
+    );
+  }
   for (const role of add.filter((added) => !rules.roles.some(({ name }) => name === added))) {
     await print(
       context.terminal.stderr,

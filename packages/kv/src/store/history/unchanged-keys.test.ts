@@ -29,9 +29,9 @@ function write(tree: Tree, text: string, deletes: boolean = false): void {
   }
 }
 
-test("a range is unchanged exactly if no write before the floor has touched it", () => {
+test("a range is unchanged exactly if no write before the floor has touched it", async () => {
   const writes = fc.array(fc.tuple(fc.constantFrom(...KEYS), fc.boolean()), { size: "medium" });
-  fc.assert(
+  await fc.assert(
     fc.property(writes, fc.boolean(), (steps, isPinned) => {
       const { tree } = shortStore();
       // A reader keeps discarded changes in memory.
@@ -72,7 +72,7 @@ test("a delete that the list has evicted, or that a snapshot lacks, is never mis
 
   const snapshot = store.takeSnapshot(6);
   async function* chunks(): AsyncGenerator<Buffer> {
-    for (let chunk; (chunk = await snapshot.next(1 << 16)) !== null;) {
+    for (let chunk; (chunk = snapshot.next(1 << 16)) !== null;) {
       yield Buffer.from(chunk);
     }
   }
