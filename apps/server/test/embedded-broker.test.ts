@@ -1,7 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ClusterAcl } from "@dt/cluster";
-import { ClusterAdmin } from "@dt/cluster";
+import { ClusterAcl, ClusterAdmin } from "@dt/cluster";
 import { connect, type ConnectOptions } from "@dt/mq";
 import { startBroker } from "@dt/mq/broker";
 import { freePorts } from "@dt/raft/testing/internal";
