@@ -113,11 +113,17 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 2,
   },
   {
-    id: "fourth-pod-waits-forever",
-    patches: [{ file: "server/bootstrap/discovery.js", find: "nodeId === 0 ||", replace: "" }],
-    failure: /^convergence: dt-[4-7] never got an id/u,
-    focus: ["pods", "keys", "balance"],
-    seed: 16,
+    id: "empty-majority-elects-a-leader",
+    patches: [
+      {
+        file: "raft/transport/handshake/founding.js",
+        find: "return this.#isHeld;",
+        replace: "return false;",
+      },
+    ],
+    failure: /^founding: /u,
+    focus: ["keys", "unmounted-volume"],
+    seed: 15,
   },
   {
     id: "returning-pods-found-an-empty-cluster",
@@ -127,7 +133,7 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
     failure: /^convergence: .* lead separate clusters/u,
     focus: ["pods", "keys", "recover"],
-    seed: 2,
+    seed: 6,
   },
   {
     id: "unreadable-sector-stalls-consumers",
