@@ -115,7 +115,7 @@ export class Invariants {
     const { groupId, nodeId, appliedIndex, durableIndex } = group.status();
     const term = this.#replicas.get(group)?.stored.entries.termAt(appliedIndex);
     const isKnown = term !== undefined && appliedIndex > 0 && appliedIndex <= durableIndex;
-    const state = isKnown ? describeState(group.stateMachine) : null;
+    const state = isKnown && !group.isApplying ? describeState(group.stateMachine) : null;
     if (state === null) {
       return false;
     }
