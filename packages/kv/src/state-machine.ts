@@ -2,7 +2,13 @@
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { NEW_HISTORY_LEVEL, type HistoryStart } from "@dt/raft/internal";
 import { scheduler } from "@dt/rpc/internal";
-import { DIRECTORY_KINDS, DIRECTORY_LEVEL, EntryKind, HISTORY_LEVEL } from "./command/numbers.ts";
+import {
+  DIRECTORY_KINDS,
+  DIRECTORY_LEVEL,
+  DROPPED_DELETES_LEVEL,
+  EntryKind,
+  HISTORY_LEVEL,
+} from "./command/numbers.ts";
 import { Rejection } from "./rejection.ts";
 import { decodeResult, encodeResult } from "./apply/result-codec.ts";
 import { writeOf } from "./server/write-commands.ts";
@@ -227,7 +233,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
   /** Takes a point-in-time snapshot. From feature level 1 on, it includes the history and the cluster metadata. */
   takeSnapshot(level: number = 0): SnapshotSource {
     const hasHistory = level >= HISTORY_LEVEL;
-    const users = new TreeSnapshot(this.tree, hasHistory);
+    const users = new TreeSnapshot(this.tree, hasHistory, level >= DROPPED_DELETES_LEVEL);
     if (level < DIRECTORY_LEVEL) {
       return users;
     }

@@ -83,7 +83,7 @@ test.for([
     onTestFinished(() => mq.close());
     const producer = mq.producer();
     await producer.send("t", "2");
-    await until(() => seen.length === 2 && partition.status().level === 6);
+    await until(() => seen.length === 2 && partition.status().level >= 6);
     const { lastIndex } = partition.status();
     await Promise.all(others.map((node) => node.close()));
     const uncommitted = producer.send("t", "3").catch(() => {});

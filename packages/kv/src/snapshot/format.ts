@@ -25,6 +25,13 @@
  * kind 8, record:  0  8  revision of the tree   8  8  repeated   16  24  limits (command/keep.ts)
  * ```
  *
+ * From DROPPED_DELETES_LEVEL on, a flat store lists the deletes before its history after the leases, oldest first:
+ *
+ * ```
+ * kind 10, no key, record:  0  8  the revision from which the list is complete   8  8  repeated
+ * kind 11, key, record:     0  8  revision of the delete                         8  8  repeated
+ * ```
+ *
  * From HISTORY_LEVEL on, a node with a lease has 16 added to its kind. The 8-byte lease ID follows its record and
  * counts toward the record length. The history, if any, follows the nodes, in parts with a node header:
  *
@@ -46,13 +53,14 @@ export const HEADER_BYTES = 16;
 export const NODE_HEADER_BYTES = 7;
 export const END_BYTES = 9;
 /**
- * Record sizes of the history header, the lease counter, a lease, the limits and a new key, and the
+ * Record sizes of the history header, the lease counter, a lease, the limits, a dropped delete and a new key, and the
  * size of a change's trailer.
  */
 export const HISTORY_BYTES = 24;
 export const LEASES_BYTES = 16;
 export const LEASE_RECORD_BYTES = 40;
 export const LIMITS_BYTES = 40;
+export const DROPPED_BYTES = 16;
 export const CREATED_BYTES = 16;
 export const CHANGE_TAIL_BYTES = 16;
 
@@ -67,6 +75,8 @@ export const SnapshotNodeKind = {
   lease: 7,
   limits: 8,
   unrenewableLease: 9,
+  droppedDeletes: 10,
+  droppedDelete: 11,
 } as const;
 
 /** Added to a kind. */

@@ -86,6 +86,10 @@ export async function* moveRevisions(
       const { kind, at, recordAt, end } = part;
       if (kind === "header") {
         move(bytes, at + REVISION_AT);
+      } else if (kind === "dropped") {
+        // No watch from before the move may resume.
+        pieces.push(bytes.subarray(from, at));
+        from = end;
       } else if (kind === "node") {
         move(bytes, recordAt);
         move(bytes, recordAt + MOD_REVISION_AT);
@@ -127,7 +131,7 @@ function editNode(bytes: Buffer, { at, recordAt, end }: SnapshotPart, edit: Edit
 }
 
 interface SnapshotPart {
-  readonly kind: "header" | "node" | "end";
+  readonly kind: "header" | "node" | "dropped" | "end";
   readonly at: number;
   readonly end: number;
   /** The offset of a node's record. */
@@ -172,7 +176,10 @@ class SnapshotParts {
         found.push({ kind: "end", at, end, recordAt: at, isOfDirectory });
       } else {
         const recordAt = at + NODE_HEADER_BYTES + bytes.readUInt16BE(at + 1);
-        found.push({ kind: "node", at, end, recordAt, isOfDirectory });
+        const isDropped =
+          bytes[at] === SnapshotNodeKind.droppedDeletes ||
+          bytes[at] === SnapshotNodeKind.droppedDelete;
+        found.push({ kind: isDropped ? "dropped" : "node", at, end, recordAt, isOfDirectory });
       }
       at = end;
     }

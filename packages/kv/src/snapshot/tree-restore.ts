@@ -2,7 +2,8 @@ import { ByteReader } from "@dt/codec";
 import { readUint64 } from "@dt/codec/internal";
 import { readLimits } from "../command/keep.ts";
 import { KvError } from "../errors.ts";
-import { MAX_KEY_BYTES } from "../store/byte-key.ts";
+import { type ByteKey, MAX_KEY_BYTES } from "../store/byte-key.ts";
+import type { DeleteList } from "../store/history/dropped-deletes.ts";
 import type { HistoryRestore } from "../store/history/history-restore.ts";
 import { CHANGE_BYTES } from "../store/history/history-limits.ts";
 import { Lease } from "../store/leases.ts";
@@ -20,6 +21,7 @@ import {
   CHANGE_TAIL_BYTES,
   CREATED_BYTES,
   DELETED,
+  DROPPED_BYTES,
   END_BYTES,
   HEADER_BYTES,
   HISTORY_BYTES,
@@ -52,6 +54,7 @@ export class TreeRestore {
   /** Nodes whose directory has not been read yet. */
   #orphans: Orphan[] = [];
   #history: HistoryRestore | null = null;
+  #dropped: DeleteList | null = null;
 
   /**
    * `tree` must be new, and must not be used until the restore finishes. `next` receives the data after its end marker.
@@ -172,6 +175,10 @@ export class TreeRestore {
       case SnapshotNodeKind.unrenewableLease:
         this.#lease(part);
         break;
+      case SnapshotNodeKind.droppedDeletes:
+      case SnapshotNodeKind.droppedDelete:
+        this.#droppedDelete(part);
+        break;
       default:
         throw bad("the snapshot has a part of an unknown kind");
     }
@@ -202,6 +209,9 @@ export class TreeRestore {
       this.#endNodes();
     } else {
       this.#history.finish();
+    }
+    if (this.#dropped !== null) {
+      this.#tree.history.restoreDropped(this.#dropped);
     }
     this.#isEnded = true;
     return END_BYTES;
@@ -244,6 +254,16 @@ export class TreeRestore {
     const lease = new Lease(id, ttlMs, generation, remainingMs);
     lease.isRenewable = kind === SnapshotNodeKind.lease;
     leases.add(lease);
+  }
+
+  #droppedDelete({ kind, bytes, keyStart, keyEnd, recordStart, recordEnd }: Part): void {
+    const isStart = kind === SnapshotNodeKind.droppedDeletes;
+    if (recordEnd - recordStart !== DROPPED_BYTES || isStart !== (this.#dropped === null)) {
+      throw bad("the snapshot has an invalid list of deletes");
+    }
+    const revision = readUint64(bytes, recordStart);
+    this.#dropped?.deletes.push([bytes.toString("latin1", keyStart, keyEnd) as ByteKey, revision]);
+    this.#dropped ??= { completeFrom: revision, deletes: [] };
   }
 
   #beginHistory({ bytes, recordStart, end }: Part): void {

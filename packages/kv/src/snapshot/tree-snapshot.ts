@@ -15,6 +15,7 @@ import {
   CHANGE_TAIL_BYTES,
   CREATED_BYTES,
   DELETED,
+  DROPPED_BYTES,
   END_BYTES,
   HEADER_BYTES,
   HISTORY_BYTES,
@@ -40,13 +41,13 @@ export class TreeSnapshot implements SnapshotSource {
   #cursor: ByteKey | null = null;
   #count = 0;
   #step: "header" | "settings" | "nodes" | "history" | "end" | "done" = "header";
-  /** The limits and leases are encoded up front, because they are few and are modified in place. */
+  /** The limits, leases and dropped deletes are encoded up front, because they are few and are modified in place. */
   #settings: Buffer;
   /** Holds the last chunk from `next`. A new buffer per chunk would trigger repeated full garbage collections. */
   readonly #writer = new ByteWriter();
 
-  constructor(tree: Tree, hasHistory: boolean) {
-    this.#settings = hasHistory ? settingParts(tree) : Buffer.alloc(0);
+  constructor(tree: Tree, hasHistory: boolean, hasDropped: boolean = false) {
+    this.#settings = hasHistory ? settingParts(tree, hasDropped) : Buffer.alloc(0);
     this.#tree = tree.pin(hasHistory);
     this.#floor = tree.history.floor;
     this.#changes = this.#tree.changes();
@@ -144,7 +145,7 @@ function writeNode(writer: ByteWriter, node: Node): void {
   writeRecord(writer, recordBuf, recordStart, recordEnd);
 }
 
-function settingParts({ history, leases, revision }: Tree): Buffer {
+function settingParts({ history, leases, revision }: Tree, hasDropped: boolean): Buffer {
   const writer = new ByteWriter();
   if (!hasDefaultLimits(history.limits)) {
     beginPart(writer, SnapshotNodeKind.limits, ROOT_KEY, LIMITS_BYTES);
@@ -160,7 +161,20 @@ function settingParts({ history, leases, revision }: Tree): Buffer {
       writeLease(writer, lease);
     }
   }
+  const dropped = hasDropped ? history.droppedDeletes() : null;
+  if (dropped !== null) {
+    writeDropped(writer, SnapshotNodeKind.droppedDeletes, ROOT_KEY, dropped.completeFrom);
+    for (const [key, at] of dropped.deletes) {
+      writeDropped(writer, SnapshotNodeKind.droppedDelete, key, at);
+    }
+  }
   return written(writer);
+}
+
+function writeDropped(writer: ByteWriter, kind: number, key: ByteKey, revision: number): void {
+  beginPart(writer, kind, key, DROPPED_BYTES);
+  writer.u64(revision);
+  writer.u64(revision);
 }
 
 function writeLease(writer: ByteWriter, lease: Lease): void {

@@ -1,5 +1,3 @@
-import { KNOWN_FEATURE_LEVEL } from "@dt/raft";
-import { MIN_LEVEL } from "@dt/raft/internal";
 import type { SimRandom } from "@dt/raft/testing";
 import { settle } from "../checks/convergence.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -137,8 +135,3 @@ export const PROCEDURES = {
   "wrong-argument": (cluster, random) =>
     cluster.machines.length > 1 && (() => mistypeCommands(cluster, random)),
 } satisfies Record<string, Procedure>;
-
-// Only the patch `NEXT_LEVEL` adds a level to which a cluster can rise.
-if (KNOWN_FEATURE_LEVEL <= MIN_LEVEL) {
-  Reflect.deleteProperty(PROCEDURES, "level");
-}

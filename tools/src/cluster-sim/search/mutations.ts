@@ -7,13 +7,6 @@ export interface Mutation extends Finding {
   readonly patches: readonly Patch[];
 }
 
-/** Adds a feature level that enables nothing, so that a cluster can be held below it and then upgraded. */
-export const NEXT_LEVEL: Patch = {
-  file: "raft/entry/level-payload.js",
-  find: "KNOWN_LEVEL = 6",
-  replace: "KNOWN_LEVEL = 7",
-};
-
 /** Faults that were fixed, and a few that show that a safety check can fail. */
 export const MUTATIONS: readonly Mutation[] = [
   {
@@ -208,7 +201,6 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     id: "first-upgraded-node-cannot-return",
     patches: [
-      NEXT_LEVEL,
       { file: "raft/core/replication/leader.js", find: "config.clusterLevel?.()", replace: "null" },
     ],
     failure: /^level: group \d+ is above/u,

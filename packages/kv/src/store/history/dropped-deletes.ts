@@ -4,6 +4,12 @@ const MAX_BYTES = 1 << 20;
 /** The overhead charged for each key. */
 const KEY_BYTES = 64;
 
+/** Every delete from `completeFrom` up to the history's floor, as its key and revision, oldest first. */
+export interface DeleteList {
+  readonly completeFrom: number;
+  readonly deletes: [ByteKey, number][];
+}
+
 /** The newest deletes that have left the history. Unlike a put, a delete leaves no trace in the tree. */
 export class DroppedDeletes {
   /** The list has every dropped delete of this revision or a later one. */
@@ -12,9 +18,13 @@ export class DroppedDeletes {
   readonly #revisions = new Map<ByteKey, number>();
   #bytes = 0;
 
-  /** Call it before the first delete. Earlier revisions are unknown, because a snapshot does not have this list. */
+  /** Call it before the first delete. Earlier revisions are unknown. */
   startAt(revision: number): void {
     this.#completeFrom = revision;
+  }
+
+  list(): DeleteList {
+    return { completeFrom: this.#completeFrom, deletes: [...this.#revisions] };
   }
 
   /** Revisions must not decrease. */

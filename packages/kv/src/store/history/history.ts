@@ -20,7 +20,7 @@ import { ChangeCursor } from "./change-cursor.ts";
 import { ChangeLog, slotOf } from "./change-log.ts";
 import { NO_CHANGE, oldVersion, type Node } from "../node.ts";
 import type { ChangePage } from "./change-page.ts";
-import type { DroppedDeletes } from "./dropped-deletes.ts";
+import type { DeleteList, DroppedDeletes } from "./dropped-deletes.ts";
 import { CHANGE_BYTES, DEFAULT_LIMITS, type HistoryLimits } from "./history-limits.ts";
 import type { RecordSpace } from "../record-space.ts";
 import { readModRevision } from "../record.ts";
@@ -35,7 +35,7 @@ const LINK_MASK = 0x3fff_ffff;
 
 /** The work that a write spends on freeing discarded changes. The rest is freed in later turns. */
 const INLINE_FREE_WORK = 2048;
-/** The most changes before the floor that `mayHaveDeleted` reads in one turn. */
+/** The most changes before the floor that are searched for deletes in one turn. */
 const MAX_UNFREED_SCAN = 100_000;
 const freeing = new Lane("long");
 
@@ -176,21 +176,47 @@ export class History {
 
   /** Whether the key, or a key with this prefix, may have been deleted from `revision` up to the floor. */
   mayHaveDeleted(key: ByteKey, isPrefix: boolean, revision: number): boolean {
+    const isHit = ([deleted, at]: [ByteKey, number]): boolean =>
+      at >= revision && (isPrefix ? deleted.startsWith(key) : deleted === key);
+    return (
+      (this.#unfreedDeletes()?.some(isHit) ?? true) ||
+      (this.#dropped?.mayHave(key, isPrefix, revision) ?? true)
+    );
+  }
+
+  /** The known deletes before the floor, for a snapshot. Null if none are known. The list starts after any revision that a client has compacted. */
+  droppedDeletes(): DeleteList | null {
+    const freed = this.#dropped?.list();
+    const unfreed = freed && this.#unfreedDeletes();
+    if (!unfreed) {
+      return null;
+    }
+    const completeFrom = Math.max(freed.completeFrom, this.compactedBelow);
+    const deletes = [...freed.deletes, ...unfreed].filter(([, at]) => at >= completeFrom);
+    return completeFrom < this.floor ? { completeFrom, deletes } : null;
+  }
+
+  /** Call it at the end of a restore. */
+  restoreDropped({ completeFrom, deletes }: DeleteList): void {
+    this.#dropped?.startAt(completeFrom);
+    deletes.forEach(([key, revision]) => this.#dropped?.add(key, revision));
+  }
+
+  /** The deletes before the floor that are still in memory. Null if the scan would take too long for one turn. */
+  #unfreedDeletes(): [ByteKey, number][] | null {
     const log = this.#log;
     if (this.#first - log.begin > MAX_UNFREED_SCAN) {
-      return true;
+      return null;
     }
+    const deletes: [ByteKey, number][] = [];
     for (let number = log.begin; number < this.#first; number++) {
       const page = log.pageOf(number);
       const slot = slotOf(number);
-      if (page.afterEnd(slot) === 0 && page.revisionOf(slot) >= revision) {
-        const deleted = page.nodeOf(slot).key;
-        if (isPrefix ? deleted.startsWith(key) : deleted === key) {
-          return true;
-        }
+      if (page.afterEnd(slot) === 0) {
+        deletes.push([page.nodeOf(slot).key, page.revisionOf(slot)]);
       }
     }
-    return this.#dropped?.mayHave(key, isPrefix, revision) ?? true;
+    return deletes;
   }
 
   /** Keeps the changes from `revision` on readable for the listener, even below the floor. Infinity releases them. */

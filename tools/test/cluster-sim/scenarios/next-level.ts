@@ -2,19 +2,18 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterAdmin } from "@dt/cluster";
 import { KNOWN_FEATURE_LEVEL } from "@dt/raft";
-import { settle } from "../../src/cluster-sim/checks/convergence.ts";
-import { replicasOn } from "../../src/cluster-sim/cluster/groups.ts";
-import { PLAIN_LAYOUT } from "../../src/cluster-sim/cluster/layout.ts";
-import { install } from "../../src/cluster-sim/operator/nodes.ts";
-import type { Scenarios } from "../../src/cluster-sim/scenario.ts";
-import { inProcess, ScriptedCluster, until } from "./scripted-cluster.ts";
-import { expectRun } from "./scenarios/rolling-restart.ts";
+import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
+import { replicasOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
+import { install } from "../../../src/cluster-sim/operator/nodes.ts";
+import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
+import { inProcess, ScriptedCluster, until } from "../scripted-cluster.ts";
+import { expectRun } from "./rolling-restart.ts";
 
 const OLD_LEVEL = KNOWN_FEATURE_LEVEL - 1;
 /** Long enough for groups to become quiescent. */
 const IDLE_MS = 10_000;
 
-/** These need the patch `NEXT_LEVEL`. */
 export const SCENARIOS: Scenarios = {
   "old, new and quiescent groups rise with the last node, which the status names": async (
     world,
