@@ -161,6 +161,21 @@ test.for(["with an id", "of 0.6.0, without an id"])(
   },
 );
 
+test("a removed node of an earlier cluster does not stop the next one", async () => {
+  const site = await makeSite();
+  const nodes = await site.grow();
+  await nodes[0]!.group.changeMembers({ voters: [1, 2].map(site.member), observers: [] });
+  await until(() => nodes[2]!.group.isOutside);
+  await site.stop(nodes);
+  site.disks.set(1, new FaultyDisk());
+  const [next] = await site.found([1]);
+  const removed = await site.start(3, []);
+  await expect
+    .poll(() => removed.server.transport.rejections())
+    .toMatchObject([{ nodeId: 1, code: "DT_RAFT_WRONG_CLUSTER" }]);
+  expect(await next!.add()).toBe(2);
+});
+
 test("a cluster that is dialed by mistake keeps serving, and stays separate", async () => {
   const site = await makeSite();
   const [older] = await site.found([1]);

@@ -458,7 +458,7 @@ function describe(fault: RaftFault): string {
         "If the node's data directory is not mounted, mount it. If it is lost, start the node with a new id and no members, and add it with changeMembers";
       return stopFile === undefined
         ? `node ${nodeId} has no data, but ${peer} has the data of its cluster. ${remedy}`
-        : `node ${nodeId} has founded a new cluster, but ${peer} has the data of an older one. ${remedy}. To keep the new cluster instead, stop the old nodes and delete ${stopFile}`;
+        : `node ${nodeId} has founded a new cluster, but ${peer} has the data of an older one. ${remedy}. The older cluster lacks any writes that the new one has accepted. To keep the new cluster instead, stop the old nodes and delete ${stopFile}`;
     }
     case "DT_RAFT_INITIAL_MEMBERS": {
       const [stored, given] = [fault.stored, fault.given].map((ids) => ids.join(", ") || "none");

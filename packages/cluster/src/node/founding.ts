@@ -7,7 +7,7 @@ import type { ClusterSearch } from "@dt/raft/internal";
 const LISTEN_MS = 1000;
 
 const JOIN =
-  "If the node's volume is not mounted, mount it. If the node is new or its data is lost, start it with a new id and no initial members (cluster.join), run dt cluster remove for any old id, and run dt cluster add. If you are restoring a backup, run dt backup restore for every node";
+  "If the node's volume is not mounted, mount it. If the node is new or its data is lost, start it with a new id and no initial members (cluster.join), run dt cluster remove for any old id, and run dt cluster add. If most nodes have lost their data, run dt cluster recover first. If you are restoring a backup, run dt backup restore for every node";
 const CHANGE =
   "List the stored ids again. Then add a node with dt cluster add, remove one with dt cluster remove, or run dt cluster recover if most nodes are lost";
 

@@ -358,6 +358,11 @@ class NodeHost {
     addresses.given = pendingAddresses(raft, abandonment);
     await addresses.check();
     await this.#members.start(raft, group);
+    group.onOutside(() => {
+      if (group.status().isRemoved) {
+        logger.warn({}, "this node was removed from the cluster; stop it");
+      }
+    });
     const commands = raft.commands(CONFIG_GROUP_ID);
     const auditLogger = node.loggerFor("audit");
     this.#startAudit(config, auditLogger);

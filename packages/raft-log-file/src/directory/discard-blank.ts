@@ -9,7 +9,7 @@ import { readIdentity } from "./identity-file.ts";
 import { readVotes } from "./stored-groups.ts";
 
 /** What a node creates before it belongs to a cluster, apart from its identity and its lock. */
-const BLANK_NAME = /^([1-9]\d*|journal-(0|1|life)|(members|moved)\.json)(\.tmp)?$/u;
+const BLANK_NAME = /^([1-9]\d*|reserve|journal-(0|1|life)|(members|moved)\.json)(\.tmp)?$/u;
 
 /**
  * Deletes the files of a stopped node that has never belonged to a cluster, so that its directory can get another node id or a

@@ -5,6 +5,7 @@ import {
   resolveGroupOptions,
   type GroupOptions,
 } from "../../src/node/group-options.ts";
+import { KNOWN_LEVEL } from "../../src/entry/level-payload.ts";
 import type { EntryCursor } from "../../src/node/pipeline/entry-cursor.ts";
 import type { GroupWitness } from "../../src/node/group-config.ts";
 import type { GroupHooks } from "../../src/node/group-hooks.ts";
@@ -189,7 +190,8 @@ export class GroupCluster {
   readonly hooksOf = new Map<NodeId, GroupHooks>();
   /** The witness of a two-node group. */
   witness: GroupWitness | undefined = undefined;
-  assumedLevel: number | undefined = undefined;
+  /** The level of the first entry, so that no later entry of the group's own shifts a test's indexes. */
+  assumedLevel: number | undefined = KNOWN_LEVEL;
 
   constructor(size: number, options: GroupOptions = {}) {
     this.#options = options;

@@ -37,6 +37,7 @@ test("the feature level rises when all members support it, and never falls", asy
 
 test("a silent member holds the level back, because it may return with an earlier version", async () => {
   const cluster = new GroupCluster(3, { maxLevel: 1 });
+  cluster.assumedLevel = undefined;
   await cluster.start(1, 2);
   const { group } = await cluster.leader();
   await cluster.run(20_000);
@@ -114,6 +115,7 @@ test("no entry of a level is stored or acknowledged before the log locks out ear
 
 test("messages of the earlier version, without trailing fields, hold the level back", async () => {
   const cluster = new GroupCluster(3, { maxLevel: 1 });
+  cluster.assumedLevel = undefined;
   cluster.onWay = (message) => {
     if (message.kind !== MessageKind.heartbeatReply || message.from !== 2) {
       return message;

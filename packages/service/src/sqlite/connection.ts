@@ -203,8 +203,7 @@ export class Connection {
       throw this.fault;
     }
     const { recording } = this;
-    const isOldInput = this.access !== "read" && recording === null && !this.hasSqlLevel;
-    const bound = values.map(isOldInput ? toBound : toBound);
+    const bound = values.map(toBound);
     if (this.access !== "read" && recording === null) {
       for (const value of bound) {
         this.checksum = crc32(

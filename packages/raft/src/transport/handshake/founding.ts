@@ -43,6 +43,8 @@ export interface FoundingParts {
   connectedPeer(nodeId: NodeId): PeerInfo | undefined;
   /** Whether the cluster's group knows a leader. Without such a group, any group counts. */
   hasLeader(): boolean;
+  /** Whether one of the same groups is open, and has not removed this node. */
+  isMember(): boolean;
   /** Repeats the handshakes with other members, because this node's announcement has changed. */
   reconnect(): void;
   /** Must stop serving at once. `recorded` resolves when the process may exit. */
@@ -105,7 +107,9 @@ export class Founding {
 
   /** The capabilities for the next handshake. `dialed` is absent for an incoming connection. */
   capabilities(dialed?: NodeId): string[] {
-    const store = dialed === undefined ? null : (this.#stores?.knownStore(dialed) ?? "");
+    // The volume of a removed node may outlive its cluster, and must not stop the next one.
+    const known = this.#parts.isMember() ? this.#stores : undefined;
+    const store = dialed === undefined ? null : (known?.knownStore(dialed) ?? "");
     const own = this.#announced ?? this.#state;
     const isAlone = own.kind === "unidentified" && this.#isRestoredAlone();
     const state = stateCapability(isAlone ? { kind: "unidentified", isAlone } : own);
