@@ -138,10 +138,20 @@ export function adviceOn(error: unknown): string | null {
   if (error instanceof RpcError && error.fault.code === "DT_RPC_REJECTED") {
     return ADVICE[error.fault.reason] ?? null;
   }
+  // A node that has rejected the client is running.
+  if (error instanceof RaftError && error.code === "DT_RAFT_NO_LEADER" && isRefusal(error.cause)) {
+    return adviceOn(error.cause) ?? ADVICE_OF_CALLS;
+  }
   const { code, message } = nameCall(error);
   return code === "DT_RPC_DENIED" && message.includes(NO_KEY_VALUE)
     ? "the node runs a service with denyKeyValue: use dt service call, or pass the --endpoints of another cluster"
     : (ADVICE[code] ?? null);
+}
+
+function isRefusal(error: unknown): boolean {
+  return (
+    error instanceof RpcError && ["DT_RPC_REJECTED", "DT_RPC_REFUSED"].includes(error.fault.code)
+  );
 }
 
 /** Returns the cluster's code and message, unwrapping a remote error from its RPC error. */
@@ -250,6 +260,8 @@ const NOT_FOUND_ADVICE = {
 const ADVICE: Readonly<Record<string, string>> = {
   DT_RAFT_NO_LEADER:
     "is the cluster running? Start one with dt dev, or set its addresses with --endpoints or DT_ENDPOINTS",
+  DT_RAFT_NOT_FOUNDED:
+    "start all initial members, or restore all of them: their logs name the missing ones",
   DT_RPC_UNAUTHENTICATED:
     "check the credentials: --user and --password-file (or DT_USER and DT_PASSWORD_FILE), or --token-file",
   DT_RPC_DENIED: "log in as an administrator, or as another user who has this permission",
@@ -266,7 +278,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_RAFT_READS_FULL: "the leader is overloaded: retry later",
   DT_KV_UNKNOWN_COMMAND: "upgrade every node to this version first: see dt cluster status",
   DT_RAFT_ENTRY_UNKNOWN: "upgrade every node to this version first: see dt cluster status",
-  DT_KV_DENIED: "check your permissions: dt auth can-i write KEY",
+  DT_KV_DENIED: "check your permissions: dt auth can-i read KEY, or write KEY",
   DT_KV_QUOTA: "delete keys, or ask an administrator to raise the quota: dt auth quota",
   DT_SERVER_RIGHTS_DENIED: "ask for the permission, or log in as one of the users in auth.admins",
   DT_KV_RELEASE_CONFLICT: "review the current state, then retry: dt config diff NAMESPACE",
@@ -315,7 +327,7 @@ const ADVICE: Readonly<Record<string, string>> = {
     "see why with dt cluster groups, then rerun the command, or undo it with --end",
   DT_RAFT_WRONG_HISTORY: "stop the nodes that are not part of the recovered cluster, and retry",
   DT_SERVER_QUORUM_NEEDED:
-    "start or add other replicas first: see dt cluster groups. To stop a node anyway: dt cluster drain --no-require-quorum",
+    "start or add other replicas first: see dt cluster groups. A removal always needs the quorum; a drain accepts --no-require-quorum",
   DT_SERVER_NODES_AWAY:
     "start the nodes that are down, and end any drain: dt cluster drain ID --end",
   DT_SERVER_NO_PORT: "choose lower ports with --port",

@@ -174,3 +174,28 @@ it("a node warns before its certificate expires, and keeps its credentials if SI
     expect(await put()).toMatchObject({ code: 0, stderr: "" });
   }
 });
+
+it("dt kv watch fails when its login is revoked", async () => {
+  const auth = { usersFile: join(directory, "users"), anonymous: true, admins: ["scram:alice"] };
+  const settings = { auth, reload: { everySeconds: 1 } };
+  await using cluster = await startCluster({
+    directory: scratchDirectory(),
+    nodeCount: 1,
+    settings,
+  });
+  const login = [
+    "--endpoints",
+    cluster.endpoints,
+    "--user",
+    "alice",
+    "--password-file",
+    write("password", "wonderland"),
+  ];
+  expect(await dt(["kv", "put", "key", "first", ...login])).toMatchObject({ code: CliExit.ok });
+  const watch = new DtProcess(["kv", "watch", "key", "--initial", "--timeout", "5s", ...login]);
+  await until(() => watch.stdout.includes("first"));
+  write("users", "");
+  const { code, stderr } = await watch.finished();
+  expect(code).not.toBe(CliExit.ok);
+  expect(stderr).toMatch(/DT_RPC_(UNAUTHENTICATED|LOGIN_LIMIT)/u);
+});

@@ -56,7 +56,7 @@ function describe(
   if (given === undefined && nodes.length > 0) {
     const alike = `--cluster ${quote(cluster)} --members ${formatMembers(members)} --history ${history}${longRevisions === true ? " --long-revisions" : ""}`;
     lines.push(
-      "before you start this node, restore the other nodes from the same file:",
+      "before you start this node, restore the other nodes from the same file, each into its own data directory:",
       ...nodes.map(
         ({ nodeId }) =>
           `  dt backup restore ${quote(file)} --data ${quote(data)} --node ${nodeId} ${alike}`,

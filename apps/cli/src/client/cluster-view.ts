@@ -25,6 +25,8 @@ export type NodeView =
       readonly durableIndex: number;
       /** The error that stopped the group on this node. Empty while the group runs. */
       readonly stoppedCode: string;
+      /** Present if the node knows that the cluster has removed it. */
+      readonly isRemoved?: true;
       /** Members that this node is not connected to because one side rejects the other. */
       readonly refusals: StatusReply["refusals"];
       /** Present if some members get this node's small packets, but not its full-size ones. */
@@ -105,8 +107,11 @@ async function viewNode(
   }
 }
 
-/** Returns the most specific code: the remote node's, or the TLS reason. */
+/** Returns the most specific code: the remote node's, the client's own reason, or the TLS reason. */
 function reasonOf(error: unknown): string {
+  if (error instanceof RpcError && error.fault.code === "DT_RPC_REJECTED") {
+    return error.fault.reason;
+  }
   return error instanceof RpcError && error.fault.code === "DT_RPC_TLS"
     ? `${error.code} ${error.fault.reason}`
     : errorCode(error);
@@ -132,6 +137,7 @@ function describeNode(address: string, reply: StatusReply): NodeView {
     lastIndex,
     durableIndex,
     stoppedCode,
+    ...(group.isRemoved && { isRemoved: true as const }),
     refusals: reply.refusals,
     ...(reply.wrongMtu && { wrongMtu: reply.wrongMtu.nodeIds }),
     ...(move !== null && { move }),

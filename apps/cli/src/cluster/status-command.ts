@@ -136,7 +136,12 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   if (view.leader === null) {
     const reachable = view.nodes.filter((node) => node.isReachable).length;
     await print(stderr, `dt: no leader; ${reachable} of ${view.nodes.length} nodes respond\n`);
-    if (reachable > 0) {
+    if (reachable > 0 && view.nodes.every((node) => !node.isReachable || node.isRemoved)) {
+      await print(
+        stderr,
+        "  the cluster has removed these nodes: stop them, and use its other nodes\n",
+      );
+    } else if (reachable > 0) {
       await print(stderr, "  if a majority is permanently lost, run dt cluster recover\n");
     }
     context.advice ??= adviceOnAddresses(view);
@@ -303,6 +308,7 @@ function row(node: NodeView): (string | number)[] {
     return ["-", node.address, `unreachable: ${node.reason}`, "-", "-", "-", "-", "-"];
   }
   const { nodeId, address, role, term, commitIndex, appliedIndex, lastIndex, leaderId } = node;
-  const state = node.stoppedCode === "" ? role : `stopped: ${node.stoppedCode}`;
+  const state =
+    node.stoppedCode === "" ? (node.isRemoved ? "removed" : role) : `stopped: ${node.stoppedCode}`;
   return [nodeId, address, state, term, commitIndex, appliedIndex, lastIndex, leaderId || "-"];
 }
