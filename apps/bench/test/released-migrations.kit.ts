@@ -27,7 +27,8 @@ export async function migrateWithBothVersions(library: string, migrator: 1 | 2):
   const file = join(directory, "source.db");
   using source = new DatabaseSync(file);
   source.exec(SOURCE);
-  const members = (await freePorts(2)).map((port) => `127.0.0.1:${port}`).join();
+  const ports = await freePorts(2);
+  const members = ports.map((port) => `127.0.0.1:${port}`).join();
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
   const shop = ({ defineService, importDatabase }: typeof current, path: string) =>
     defineService({
@@ -37,10 +38,28 @@ export async function migrateWithBothVersions(library: string, migrator: 1 | 2):
       migrations: [importDatabase(path), ...SCRIPTS],
       methods: ({ write }) => ({ run: write(z.string(), (db, sql) => db.run(sql).changes) }),
     });
+  // Both nodes found the cluster with the release, before they have the service.
+  const { startNode } = (await import(
+    new URL("../../../cluster/dist/src/index.js", pathToFileURL(library)).href
+  )) as typeof import("@dt/cluster");
+  const listed = ports.map((port, at) => ({ nodeId: at + 1, host: "127.0.0.1", port }));
+  const founders = await Promise.all(
+    listed.map(({ nodeId }) =>
+      startNode({
+        clusterId: "shop",
+        nodeId,
+        members: listed,
+        dataDir: join(directory, String(nodeId)),
+      }),
+    ),
+  );
+  await until(() => founders.every(({ configGroup }) => configGroup.status().appliedIndex > 0));
+  await Promise.all(founders.map((node) => node.close()));
   for (const [at, version] of [released, current].entries()) {
     const nodeId = at + 1;
     const service = shop(version, nodeId === migrator ? file : `${file}.missing`);
     const node = await version.serve(service, {
+      clusterId: "shop",
       members,
       nodeId,
       logger,

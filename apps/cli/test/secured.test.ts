@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { ClusterAcl } from "@dt/cluster";
-import { RaftClient } from "@dt/raft";
+import { KNOWN_FEATURE_LEVEL, RaftClient } from "@dt/raft";
 import { RpcClient, RpcError, RpcServer, scramCredentials } from "@dt/rpc";
 import { startCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
@@ -214,7 +214,12 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
       address: { host: node?.host ?? "", port: node?.port ?? 0 },
       tls: { ca: authority.cert },
       auth: scramCredentials("alice", "wonderland"),
-      identity: { clusterId, nodeId: 3, role: "member", capabilities: ["level:6"] },
+      identity: {
+        clusterId,
+        nodeId: 3,
+        role: "member",
+        capabilities: [`level:${KNOWN_FEATURE_LEVEL}`],
+      },
     });
     const error: unknown = await client.connect().catch((reason: unknown) => reason);
     await client.close();
