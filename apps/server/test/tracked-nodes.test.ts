@@ -7,6 +7,7 @@ import { describeNodes } from "./tracked-nodes.ts";
 test("the report after a failed test has the state and the log of each kind of node", async () => {
   const [cluster] = await Promise.all([scratchCluster({ nodeCount: 1 }), startNodes(1)]);
   await new ServerProcess(["--no-such-flag"]).exit;
+  await expect.poll(describeNodes).not.toContain("DT_RAFT_NOT_FOUNDED");
   const parts = (await describeNodes()).split(/^-- /mu);
   const partOf = (name: string): string | undefined => parts.find((part) => part.startsWith(name));
   const statusAndLog = /^status \{"groupId":1,.*^\{"level":30,/msu;
