@@ -2,6 +2,7 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
+import type * as cluster from "@dt/cluster";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
 import * as current from "@dt/service";
@@ -41,7 +42,7 @@ export async function migrateWithBothVersions(library: string, migrator: 1 | 2):
   // Both nodes found the cluster with the release, before they have the service.
   const { startNode } = (await import(
     new URL("../../../cluster/dist/src/index.js", pathToFileURL(library)).href
-  )) as typeof import("@dt/cluster");
+  )) as typeof cluster;
   const listed = ports.map((port, at) => ({ nodeId: at + 1, host: "127.0.0.1", port }));
   const founders = await Promise.all(
     listed.map(({ nodeId }) =>

@@ -14,18 +14,18 @@ export async function untilRevoked(
   raft: RaftClient,
   limitMs: number,
   signal: AbortSignal,
-): Promise<unknown> {
+): Promise<Error | null> {
   let sinceMs = Infinity;
   while (await sleep(CHECK_MS, true, { signal }).catch(() => false)) {
     const errors = await Promise.any(
       raft.endpoints().map((each) => raft.connectTo(each, signal)),
     ).then(
       () => [],
-      (error: AggregateError): unknown[] => error.errors,
+      (error: AggregateError): Error[] => error.errors,
     );
     const rejection = errors.find((error) => CODES.includes(nameCall(error).code));
     sinceMs = rejection === undefined ? Infinity : Math.min(sinceMs, performance.now());
-    if (performance.now() - sinceMs >= limitMs) {
+    if (rejection !== undefined && performance.now() - sinceMs >= limitMs) {
       return rejection;
     }
   }

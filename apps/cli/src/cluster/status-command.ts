@@ -308,7 +308,7 @@ function row(node: NodeView): (string | number)[] {
     return ["-", node.address, `unreachable: ${node.reason}`, "-", "-", "-", "-", "-"];
   }
   const { nodeId, address, role, term, commitIndex, appliedIndex, lastIndex, leaderId } = node;
-  const state =
-    node.stoppedCode === "" ? (node.isRemoved ? "removed" : role) : `stopped: ${node.stoppedCode}`;
+  const running = node.isRemoved ? "removed" : role;
+  const state = node.stoppedCode === "" ? running : `stopped: ${node.stoppedCode}`;
   return [nodeId, address, state, term, commitIndex, appliedIndex, lastIndex, leaderId || "-"];
 }
