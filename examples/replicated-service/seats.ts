@@ -15,7 +15,6 @@ interface Row {
 export const Seats = defineService({
   name: "seats",
   database: "sqlite",
-  exactMigrations: true,
   migrations: [
     "CREATE TABLE seats (seat INTEGER PRIMARY KEY, owner TEXT NOT NULL, expires INTEGER)",
   ],

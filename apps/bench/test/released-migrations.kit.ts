@@ -35,7 +35,7 @@ export async function migrateWithBothVersions(library: string, migrator: 1 | 2):
     defineService({
       name: "shop",
       database: "sqlite",
-      ...(defineService === current.defineService && { exactMigrations: true }),
+      ...(defineService === released.defineService && { exactMigrations: true }),
       migrations: [importDatabase(path), ...SCRIPTS],
       methods: ({ write }) => ({ run: write(z.string(), (db, sql) => db.run(sql).changes) }),
     });

@@ -25,7 +25,6 @@ const SOURCE = `
   CREATE VIRTUAL TABLE terms USING fts5vocab (texts, row);
   CREATE VIRTUAL TABLE old_texts USING fts4 (body, languageid="language");
   INSERT INTO old_texts (body, language) VALUES ('hallo', 2);
-  CREATE TABLE notes (at DEFAULT (datetime('now', 'localtime')));
   CREATE TABLE files (bytes NOT NULL);
   INSERT INTO files VALUES (x''), (randomblob(2500000));
   INSERT INTO files SELECT zeroblob(40000) FROM orders`;
@@ -65,7 +64,6 @@ test("an existing file becomes the state of every replica, and is not needed aft
   const client = await cluster.connect(Shop);
   await client.query("SELECT 1");
   await cluster.settled();
-  expect([...cluster.warnings.values()].join()).toContain("recreates notes without the modifier");
   rmSync(file);
   await cluster.deploy(Shop, [3]);
   await cluster.lead(3);
@@ -75,16 +73,11 @@ test("an existing file becomes the state of every replica, and is not needed aft
 
 test("an import names a missing file, and rejects text that it would change", () => {
   const file = join(scratchDirectory(), "old.db");
-  const run = () =>
-    importDatabase(file, { rejectTimeZones: true })({ run() {}, get() {} } as never);
+  const run = () => importDatabase(file)({ run() {}, get() {} } as never);
   expect(run).toThrow(file);
   using source = new (loadSqlite().DatabaseSync)(file);
   source.exec("CREATE TABLE users (name); INSERT INTO users VALUES (char(0xfffd)), (x'ff')");
   expect(run).not.toThrow();
   source.exec("INSERT INTO users VALUES (CAST(x'52656ee9' AS TEXT))");
   expect(run).toThrow('"users"."name" has text that is not UTF-8');
-  source.exec("DELETE FROM users; CREATE TABLE zones (name CHECK (name IN ('CET', 'UTC')))");
-  expect(run).not.toThrow();
-  source.exec("CREATE TABLE notes (at DEFAULT (datetime('now', 'localtime')))");
-  expect(run).toThrow("notes uses the modifier localtime");
 });

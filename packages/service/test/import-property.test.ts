@@ -82,20 +82,9 @@ test.each(Array.from({ length: RUNS }, (_, at) => FIRST_SEED + at))(
       using created = new DatabaseSync(file);
       created.exec(`PRAGMA synchronous = OFF; PRAGMA journal_mode = MEMORY; ${script}`);
     }
-    const format = seed % 3 === 0 ? "checked inputs" : "effects";
-    const first = await openSqlite(
-      format,
-      [importDatabase(file, { keepIndexes: true })],
-      undefined,
-      6,
-    );
+    const first = await openSqlite("effects", [importDatabase(file)], undefined, 6);
     await writeFile(exported, new DatabaseExport(join(first.directory, "state.db")).chunks());
-    const second = await openSqlite(
-      format,
-      [importDatabase(exported, { keepIndexes: true })],
-      undefined,
-      6,
-    );
+    const second = await openSqlite("effects", [importDatabase(exported)], undefined, 6);
     using plain = new DatabaseSync(file);
     for (const change of ["SELECT 1", ...writes]) {
       plain.exec(change);

@@ -42,7 +42,7 @@ function fileWith(sql: string): string {
 }
 
 describe("migrations", () => {
-  test("warn of each object of the final schema that will fail calls", async () => {
+  test("name each object of the final schema that will fail calls", async () => {
     const file = fileWith(`${TABLES};
       CREATE TRIGGER added AFTER INSERT ON old BEGIN SELECT "x"; END;
       CREATE TRIGGER sound AFTER INSERT ON old BEGIN SELECT "id" FROM p; END;
@@ -51,13 +51,13 @@ describe("migrations", () => {
       CREATE VIEW shown AS SELECT "z";
       CREATE VIEW today AS SELECT date('now', 'localtime');
       CREATE TABLE fixed (at DEFAULT (date('now', 'utc')))`);
-    const warnings = await warningsOf(
+    const { upgraded } = await openSqlite("effects", [
       importDatabase(file),
       "DROP TABLE fixed; CREATE TABLE notes (at DEFAULT (datetime('now', 'localtime')))",
-    );
+    ]);
     expect(
-      warnings
-        .match(/(?<=recreates )\w+/gu)
+      String(upgraded)
+        .match(/(?<=the (?:table|trigger|view) )\w+/gu)
         ?.toSorted()
         .join(),
     ).toBe("added,changed,notes,removed,shown");
@@ -92,14 +92,16 @@ describe("migrations", () => {
   });
 
   test("explain that DROP TABLE turns cascades off", async () => {
-    const { upgraded } = await openSqlite("effects", [`${TABLES}; DELETE FROM p; DROP TABLE old`]);
+    const { upgraded } = await openSqlite("effects", [
+      `${TABLES}; DELETE FROM p WHERE id > 1; DROP TABLE p; CREATE TABLE p (id INTEGER PRIMARY KEY)`,
+    ]);
     expect(upgraded).toContain("DROP TABLE turns off ON DELETE actions");
   });
 
   test("name the table whose imported row breaks a constraint", async () => {
     const sql =
       "CREATE TABLE z (a CHECK (a > 0)); PRAGMA ignore_check_constraints = 1; INSERT INTO z VALUES (0)";
-    const { upgraded } = await openSqlite("effects", [fileWith(sql)].map(importDatabase));
+    const { upgraded } = await openSqlite("effects", [importDatabase(fileWith(sql))]);
     expect(upgraded).toMatch(/DT_SERVICE_CONSTRAINT.*importing table z\)/u);
   });
 

@@ -17,7 +17,20 @@ const schema = (action = "ON UPDATE CASCADE ON DELETE CASCADE"): string => `
 const QUERY = "SELECT c.rowid, parent, name FROM c LEFT JOIN p ON id = parent";
 const KEYS_OFF = "PRAGMA foreign_keys = OFF";
 const SWAP = "UPDATE p SET id = -id; UPDATE p SET id = 3 + id";
+const REBUILD =
+  "CREATE TABLE n (id INTEGER PRIMARY KEY, name); INSERT INTO n SELECT * FROM p; DROP TABLE p; ALTER TABLE n RENAME TO p";
 const DEFER = "PRAGMA defer_foreign_keys = ON; UPDATE p SET id = id + 9";
+
+function formsOf(sql: string): Migration[] {
+  return [sql, (db) => sql.split(";").forEach((each) => db.run(each))];
+}
+
+function fileWith(script: string): string {
+  const file = join(scratchDirectory(), "old.db");
+  using source = new (loadSqlite().DatabaseSync)(file);
+  source.exec(script);
+  return file;
+}
 
 function inSqlite(...scripts: string[]): unknown {
   using db = new (loadSqlite().DatabaseSync)(":memory:");
@@ -26,14 +39,13 @@ function inSqlite(...scripts: string[]): unknown {
 }
 
 /** A leader that has applied `first`. */
-async function leaderWith(first: string, later: Migration[], exactMigrations = false) {
+async function leaderWith(first: string, later: Migration[]) {
   const old = await openSqlite("effects", [first], undefined, 6);
   old.replica.close();
   const service = defineService({
     name: "test",
     database: "sqlite",
     migrations: [first, ...later],
-    exactMigrations,
     methods: () => ({}),
   });
   const { replica, apply, errors } = await openReplica(service, old.directory, 6);
@@ -65,7 +77,7 @@ async function leaderWith(first: string, later: Migration[], exactMigrations = f
     }
     return failure?.join() ?? replica.backend.read((db) => (db as Database).all(query));
   };
-  return { plan, rehearse, migrate, replica, apply, warnings };
+  return { rehearse, migrate, replica, apply, warnings };
 }
 
 describe("a migration", () => {
@@ -76,237 +88,137 @@ describe("a migration", () => {
     ["DELETE FROM p WHERE id = 1; DROP TABLE junk", undefined],
     [`DELETE FROM p WHERE id = 1 /* ${KEYS_OFF} */`, "ON DELETE SET NULL"],
     [`BEGIN; ${DEFER}; UPDATE c SET parent = parent + 9; COMMIT`, "ON UPDATE RESTRICT"],
-  ])("with exactMigrations gives SQLite's result for %s", async (sql, action) => {
-    for (const form of [sql, (db: Database) => sql.split(";").forEach((each) => db.run(each))]) {
-      const { migrate } = await leaderWith(schema(action), [form], true);
+  ])("gives SQLite's result for %s", async (sql, action) => {
+    for (const form of formsOf(sql)) {
+      const { migrate } = await leaderWith(schema(action), [form]);
       expect(migrate()).toEqual(inSqlite(schema(action), sql));
     }
   });
 
+  test("keeps the child rows of a rebuilt table", async () => {
+    expect((await leaderWith(schema(), [REBUILD])).migrate()).toEqual(inSqlite(schema()));
+  });
+
+  test("that executes foreign_keys = OFF can empty and refill a parent table", async () => {
+    const sql = `${KEYS_OFF}; DELETE FROM p; INSERT INTO p VALUES (1, 'x'), (2, 'y')`;
+    expect((await leaderWith(schema(), [sql])).migrate()).toEqual(inSqlite(schema(), sql));
+  });
+
   test.each([
-    "REPLACE INTO p VALUES (1, 'new'), (3, ''); UPDATE p SET id = 30 WHERE id = 3; DROP TABLE junk",
-    `CREATE TABLE n (parent REFERENCES p ON UPDATE CASCADE); INSERT INTO n SELECT 3 - parent FROM c; DROP TABLE c; ALTER TABLE n RENAME TO c; ${SWAP}`,
-    "REPLACE INTO p VALUES (1, 'new'); DROP TABLE junk",
-    "INSERT INTO c VALUES (3); INSERT INTO p VALUES (4, ''); UPDATE p SET id = 3 WHERE id = 4; DROP TABLE junk",
-    "UPDATE p SET id = id + 9; UPDATE c SET parent = parent + 9; DROP TABLE junk",
-    "CREATE TABLE n (id PRIMARY KEY, name); INSERT INTO n SELECT * FROM p; DELETE FROM p; DROP TABLE p; ALTER TABLE n RENAME TO p",
-  ])("keeps the child rows that 0.5.0 keeps for %s", async (sql) => {
-    expect((await leaderWith(schema(), [sql])).migrate()).toEqual(
-      inSqlite(schema(), KEYS_OFF, sql),
-    );
+    [SWAP, false],
+    ["UPDATE p SET oid = -id; UPDATE p SET oid = 3 + id", false],
+    ["REPLACE INTO p VALUES (1, 'new')", false],
+    ["DELETE FROM p WHERE id = 2; INSERT INTO p (name) VALUES ('new')", false],
+    [
+      "INSERT INTO p VALUES (3, 'c'); UPDATE p SET name = 'x'; DELETE FROM c WHERE parent = 1",
+      true,
+    ],
+    [`CREATE INDEX names ON p (name); ${KEYS_OFF}; ${SWAP}`, true],
+  ])("turns foreign keys on again before %s, which works: %s", async (later, works) => {
+    const sql = `${KEYS_OFF}; ${REBUILD}; PRAGMA foreign_keys = ON; ${later}`;
+    for (const form of formsOf(sql)) {
+      expect((await leaderWith(schema(), [form])).migrate()).toEqual(
+        works ? inSqlite(schema(), sql) : expect.stringContaining("a migration of their own"),
+      );
+    }
   });
 
-  test("warns if only its text turns off the actions, on which it may rely", async () => {
-    const { migrate, warnings } = await leaderWith(
-      `${schema()}; UPDATE c SET parent = 3 - parent`,
-      [`${SWAP}; DROP TABLE junk`],
-    );
-    expect(migrate()).toEqual(inSqlite(schema(), SWAP));
-    expect(warnings.join()).toMatch(/migration 2 runs without.*exactMigrations/u);
-  });
-
-  test("with exactMigrations keeps the child rows of a rebuilt table", async () => {
-    const sql =
-      "CREATE TABLE n (id PRIMARY KEY, name); INSERT INTO n SELECT * FROM p; DROP TABLE p; ALTER TABLE n RENAME TO p";
-    expect((await leaderWith(schema(), [sql], true)).migrate()).toEqual(inSqlite(schema()));
-  });
-
-  test("gets no cascade from the violation of another one", async () => {
-    const { migrate } = await leaderWith(schema(), [
-      "REPLACE INTO p VALUES (1, ''); DROP TABLE junk",
-      "DELETE FROM p WHERE id = 2 -- DROP TABLE",
-    ]);
+  test("explains a deferred violation", async () => {
+    const { migrate } = await leaderWith(schema(""), [`${DEFER}; PRAGMA defer_foreign_keys = OFF`]);
     expect(migrate()).toContain("a row of c has no parent in p");
   });
 
-  test.each([
-    [true, "a row of c has no parent in p"],
-    [false, "defer_foreign_keys needs exactMigrations"],
-  ])("explains a deferred violation if exactMigrations is %s", async (isExact, message) => {
-    const { migrate } = await leaderWith(
-      schema(""),
-      [`${DEFER}; PRAGMA defer_foreign_keys = OFF`],
-      isExact,
-    );
-    expect(migrate()).toContain(message);
-  });
-
-  test.each([true, false])(
-    "keeps the last rowid after a deferral if exactMigrations is %s",
-    async (isExact) => {
-      const scripts = [
-        "PRAGMA defer_foreign_keys = ON; INSERT INTO p VALUES (7, '')",
-        "INSERT INTO junk VALUES (last_insert_rowid())",
-      ];
-      expect((await leaderWith(schema(), scripts, isExact)).migrate("SELECT a FROM junk")).toEqual([
-        { a: 7 },
+  test.each(["PRAGMA defer_foreign_keys = ON", "SELECT 1"])(
+    "sees the last rowid of the migration before it after %s",
+    async (sql) => {
+      const { migrate } = await leaderWith(schema(), [
+        `${sql}; INSERT INTO p VALUES (7, '')`,
+        (db) =>
+          db.run("INSERT INTO junk VALUES (?)", db.get("SELECT last_insert_rowid() AS id")?.["id"]),
       ]);
+      expect(migrate("SELECT a FROM junk")).toEqual([{ a: 7 }]);
     },
   );
+});
 
-  test("can catch a violation despite defer_foreign_keys, and clone a result", async () => {
-    const { migrate } = await leaderWith(schema(), [
-      (db) => {
-        structuredClone(db.run("PRAGMA defer_foreign_keys = ON"));
-        expect(() => db.run("INSERT INTO c VALUES (9)")).toThrow("FOREIGN KEY");
-      },
-    ]);
-    expect(migrate()).toEqual(inSqlite(schema()));
-  });
+describe("a migration function", () => {
+  const insertAll = (db: Database, rows: Iterable<number>, table = "junk"): void => {
+    for (const row of rows) {
+      db.run(`INSERT INTO ${table} VALUES (?)`, row);
+    }
+  };
 
-  test("runs once per trial and position, even if its text and its results vary", async () => {
+  test("keeps one run, even if its text and its values vary", async () => {
     let runs = 0;
-    const add: Migration = (db) =>
-      db.get(`INSERT INTO junk VALUES (? + ${++runs}) RETURNING hex(random())`, 0);
+    const add: Migration = (db) => db.run(`INSERT INTO junk VALUES (random() % 9 + ${++runs})`);
     const { migrate } = await leaderWith(schema(), [KEYS_OFF, add, add, add]);
-    expect(migrate("SELECT a FROM junk")).toEqual([{ a: 4 }, { a: 5 }, { a: 6 }]);
+    expect(migrate("SELECT a FROM junk")).toHaveLength(3);
+    // Each migration runs in the trial and for its entry. Only the first call is repeated.
+    expect(runs).toBe(7);
   });
 
   test.each([[[1]], [[]]])("uses the corrected input %j after a failure", async (corrected) => {
     let rows = [1, 99];
     const { migrate } = await leaderWith(`${schema()}; DELETE FROM c`, [
-      (db) => {
-        db.run(KEYS_OFF);
-        if (rows.length > 0) {
-          db.run(`INSERT INTO c VALUES ${rows.map(() => "(?)").join()}`, ...rows);
-        }
-      },
+      (db) => insertAll(db, rows, "c"),
     ]);
     expect(migrate()).toContain("FOREIGN KEY");
     rows = corrected;
     expect(migrate()).toHaveLength(rows.length);
   });
 
-  test.each([
-    ["", "", 3],
-    ["", "INSERT INTO d VALUES ('a', 0)", 4],
-    ["WHEN NOT new.hidden", "", 3],
-    ["WHEN NOT new.hidden", "INSERT INTO d VALUES ('a', 0)", 4],
-  ])("rebuilds an imported index without keepIndexes: %j, %j", async (condition, insert, count) => {
-    const file = join(scratchDirectory(), "old.db");
-    using source = new (loadSqlite().DatabaseSync)(file);
-    source.exec(`PRAGMA user_version = 3; CREATE TABLE d (t, hidden); INSERT INTO d VALUES ('a', 1), ('a', 1), ('a', 1);
-      CREATE VIRTUAL TABLE s USING fts5 (t, content = d); CREATE VIRTUAL TABLE f USING fts4 (t, content=d);
-      CREATE TRIGGER added AFTER INSERT ON d ${condition} BEGIN
-        INSERT INTO s (rowid, t) VALUES (new.rowid, new.t); INSERT INTO f (docid, t) VALUES (new.rowid, new.t); END; ${insert}`);
-    const { migrate, warnings } = await leaderWith(schema(), [importDatabase(file)]);
-    expect(
-      migrate("SELECT t FROM s ('a') UNION ALL SELECT t FROM f WHERE f MATCH 'a'"),
-    ).toHaveLength(2 * count);
-    expect(warnings.join()).toContain("keepIndexes");
-    expect(warnings.join()).toContain("omits user_version = 3");
+  test.each<[string, (db: Database, rows: Iterable<number>) => void]>([
+    ["row by row", insertAll],
+    [
+      "in one statement",
+      (db, rows) =>
+        db.run("INSERT INTO junk SELECT value FROM json_each(?)", `[${[...rows].join()}]`),
+    ],
+    [
+      "before it turns off foreign keys",
+      (db, rows) => {
+        const read = [...rows];
+        db.run(KEYS_OFF);
+        insertAll(db, read);
+      },
+    ],
+    [
+      "one item per failed run",
+      (db, rows) => {
+        db.run(KEYS_OFF);
+        insertAll(db, rows, "c");
+        db.run("DELETE FROM c");
+      },
+    ],
+  ])("that consumes an outer iterator %s fails on every shard", async (_, consume) => {
+    const rows = [7, 8].values();
+    const migration: Migration = (db) => consume(db, rows);
+    for (let shard = 0; shard < 2; shard++) {
+      const { migrate, replica } = await leaderWith(schema(), [migration]);
+      expect([migrate(), migrate()].join()).toMatch(/FAILED.*FAILED/u);
+      expect(String(replica.runner.lastErrors.get("migration 2"))).toContain("its iterators");
+    }
   });
 
-  test.each([0, 1])(
-    "stores the rows of an iterator after %i earlier attempts",
-    async (attempts) => {
-      const rows = [7, 8].values();
-      const { rehearse, migrate } = await leaderWith(schema(), [
-        KEYS_OFF,
-        (db) => {
-          [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
-        },
-      ]);
-      Array.from({ length: attempts }, rehearse);
-      expect(migrate("SELECT a FROM junk")).toEqual([{ a: 7 }, { a: 8 }]);
-    },
-  );
-
-  test("stores the rows of an iterator in a function that also imports", async () => {
-    const [file, rows] = [join(scratchDirectory(), "old.db"), ["plum"].values()];
-    using source = new (loadSqlite().DatabaseSync)(file);
-    source.exec("CREATE VIRTUAL TABLE s USING fts5 (a); INSERT INTO s VALUES ('pear')");
+  test("can import a file, and add rows to its index", async () => {
+    const file = fileWith("CREATE VIRTUAL TABLE s USING fts5 (a); INSERT INTO s VALUES ('pear')");
     const { migrate } = await leaderWith(schema(), [
       (db) => {
         importDatabase(file)(db);
-        [...rows].forEach((row) => db.run`INSERT INTO s VALUES (${row})`);
+        void db.run`INSERT INTO s VALUES ('plum')`;
       },
       "DELETE FROM junk",
     ]);
     expect(migrate("SELECT a FROM s ('p*')")).toEqual([{ a: "pear" }, { a: "plum" }]);
   });
 
-  test("with exactMigrations, keeps the input that it has read before it turns off foreign keys", async () => {
-    const rows = [7].values();
-    const migration: Migration = (db) => {
-      const read = [...rows];
-      db.run(KEYS_OFF);
-      read.forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
-    };
-    const { migrate } = await leaderWith(schema(), [migration], true);
-    expect(migrate("SELECT a FROM junk")).toEqual([{ a: 7 }]);
-  });
-
-  test.each([
-    ["DELETE FROM p WHERE id = ?", "an emptied list", 2],
-    ["INSERT INTO c VALUES (?)", "an emptied list", 2],
-    ["DELETE FROM p WHERE id = ?", "an iterator", 1],
-    ["INSERT INTO c VALUES (?)", "an iterator", 3],
-  ])("after a readiness trial, %s with %s leaves %i rows", async (sql, kind, count) => {
-    const list = [1];
-    const ids = kind === "an iterator" ? list.values() : list;
-    const { plan, rehearse, migrate, replica } = await leaderWith(
-      schema(),
-      [(db) => [...ids].forEach((id) => db.run(sql, id))],
-      true,
-    );
-    rehearse();
-    plan.endEarlyTrial(replica.progress.pending());
-    list.pop();
-    expect(migrate()).toHaveLength(count);
-  });
-
-  test.each([false, true])(
-    "a cached read causes no replay if exactMigrations is %s",
-    async (isExact) => {
-      let [id, runs] = [1, 0];
-      const migration: Migration = (db) => {
-        if (runs++ === 0) {
-          db.all("SELECT 1");
-        }
-        db.run("DELETE FROM p WHERE id = ?", id);
-      };
-      const { plan, rehearse, migrate, replica } = await leaderWith(schema(), [migration], isExact);
-      rehearse();
-      plan.endEarlyTrial(replica.progress.pending());
-      id = 2;
-      expect([runs, migrate("SELECT id FROM p")]).toEqual([isExact ? 2 : 1, [{ id: 1 }]]);
-    },
-  );
-
-  test("stores the rows of an iterator although another write has taken their rowids", async () => {
-    const rows = [7].values();
-    const { rehearse, migrate, replica, apply } = await leaderWith(
-      schema(),
-      [(db) => [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`)],
-      true,
-    );
-    rehearse();
-    apply(
-      EntryKind.effects,
-      Buffer.from(
-        `["${replica.progress.head}","c",0,"",["INSERT INTO junk VALUES (1)"],[[0,0,1]]]`,
-      ),
-    );
-    expect(migrate("SELECT a FROM junk")).toEqual([{ a: 1 }, { a: 7 }]);
-  });
-
-  test("rebuilds an imported index whose content reads a virtual table", async () => {
-    const file = join(scratchDirectory(), "old.db");
-    using source = new (loadSqlite().DatabaseSync)(file);
-    source.exec(`CREATE VIEW v AS SELECT 1 AS id, value AS t FROM json_each('["a"]');
-      CREATE VIRTUAL TABLE s USING fts5 (t, content = v, content_rowid = id)`);
-    const { migrate } = await leaderWith(schema(), [importDatabase(file)]);
-    expect(migrate("SELECT rowid FROM s ('a')")).toEqual([{ rowid: 1 }]);
-  });
-
   test("runs again if the data that it has read has changed", async () => {
     const { rehearse, migrate, replica, apply } = await leaderWith(schema(), [
-      (db) => {
-        db.all`SELECT parent FROM c`.forEach(
-          ({ parent }) => db.run`INSERT INTO junk VALUES (${parent})`,
-        );
-      },
+      (db) =>
+        insertAll(
+          db,
+          db.all`SELECT parent FROM c`.map(({ parent }) => Number(parent)),
+        ),
     ]);
     rehearse();
     apply(
@@ -315,28 +227,48 @@ describe("a migration", () => {
     );
     expect(migrate("SELECT a FROM junk")).toEqual([]);
   });
+});
 
-  test.each([true, false])(
-    "reports an iterator that an interrupted run has consumed if exactMigrations is %s",
-    async (isExact) => {
-      const rows = [7].values();
-      const { rehearse, warnings, replica } = await leaderWith(
-        schema(),
-        [
-          (db) => {
-            [...rows].forEach((row) => db.run`INSERT INTO junk VALUES (${row})`);
-            db.run(KEYS_OFF);
-            // With foreign keys, this ends the first run.
-            void db.run`INSERT INTO c VALUES (9)`;
-            void db.run`DELETE FROM c`;
-          },
-        ],
-        isExact,
-      );
-      expect([rehearse() !== null, rehearse() !== null]).toEqual([isExact, isExact]);
-      expect(String(isExact ? replica.runner.lastErrors.get("migration 2") : warnings)).toContain(
-        "omitted INSERT INTO junk",
-      );
-    },
-  );
+test("an import copies a full-text index that omits rows of its content", async () => {
+  const file =
+    fileWith(`PRAGMA user_version = 3; CREATE TABLE d (t); INSERT INTO d VALUES ('a'), ('a');
+    CREATE VIRTUAL TABLE s USING fts5 (t, content = d); INSERT INTO s (rowid, t) VALUES (2, 'a')`);
+  const { migrate, warnings } = await leaderWith(schema(), [importDatabase(file)]);
+  expect(migrate("SELECT rowid FROM s ('a')")).toEqual([{ rowid: 2 }]);
+  expect(warnings.join()).toContain("omits user_version = 3");
+});
+
+describe.each([
+  ["TABLE", "x (at DEFAULT (datetime('now', 'localtime')))", "localtime"],
+  ["TRIGGER", "x AFTER INSERT ON p BEGIN SELECT date(new.name, 'utc'); END", "utc"],
+  ["TRIGGER", 'x AFTER DELETE ON p BEGIN INSERT INTO junk VALUES ("gone"); END', "single quotes"],
+  ["VIEW", 'x AS SELECT "none" FROM p', "single quotes"],
+])("the %s %s, which would fail calls,", (type, definition, message) => {
+  const create = `CREATE ${type} ${definition}`;
+
+  test("fails the migrations that add it", async () => {
+    for (const later of [[create], [create, KEYS_OFF]]) {
+      expect((await leaderWith(schema(), later)).migrate()).toContain(message);
+    }
+  });
+
+  test("can be corrected by a later pending migration", async () => {
+    const { migrate } = await leaderWith(schema(), [`${KEYS_OFF}; ${create}`, `DROP ${type} x`]);
+    expect(migrate()).toEqual(inSqlite(schema()));
+  });
+
+  test("blocks no migration if it already exists", async () => {
+    const { migrate, replica, apply } = await leaderWith(schema(), [SWAP]);
+    const effects = [replica.progress.head, "c", 0, "", [create], [[0, 0, -2]], { enables: [] }, 6];
+    apply(EntryKind.migration, Buffer.from(JSON.stringify(effects)));
+    expect(migrate()).toEqual(inSqlite(schema(), SWAP));
+  });
+});
+
+test("a time zone in a view, a value or a comment fails no migration", async () => {
+  const { migrate } = await leaderWith(schema(), [
+    `CREATE VIEW v AS SELECT date('now', 'localtime');
+    CREATE TABLE zones (name CHECK (name IN ('CET', 'UTC')) /* not date(name, 'utc') */)`,
+  ]);
+  expect(migrate()).toEqual(inSqlite(schema()));
 });

@@ -254,17 +254,6 @@ describe("a release", () => {
     },
   );
 
-  test("keeps child rows if a function skips its DROP TABLE, as 0.4.0 does", async () => {
-    const Shop = shop("database", (db) => {
-      if (db.get("SELECT 1 FROM sqlite_schema WHERE name = 'legacy'") !== undefined) {
-        db.run("DROP TABLE legacy");
-      }
-      db.run("REPLACE INTO customers (id, email) VALUES (1, 'new')");
-    });
-    const client = await (await Cluster.start(Shop, 1)).connect(Shop);
-    expect(await client.run("SELECT count(*) FROM invoices")).toEqual([[3]]);
-  });
-
   test("is upgraded only after the last node has switched to database", async () => {
     const cluster = await Cluster.start(shop("state"), 2);
     await (await cluster.connect(shop("state"))).run("SELECT 1");

@@ -14,7 +14,7 @@ import {
 import type { Prepared, Work } from "../src/replica/effect-log.ts";
 import { DECLINED, encodeJson, EntryKind, failureOf } from "../src/replica/entries.ts";
 import { Replica } from "../src/replica/replica.ts";
-import { usesForeignKeys } from "../src/sqlite/sql-rules.ts";
+import type { SqliteBackend } from "../src/sqlite/sqlite-backend.ts";
 import { errorLog } from "./cluster.kit.ts";
 
 export const NOW = Date.UTC(2030, 0, 2, 3, 4, 5, 678);
@@ -111,11 +111,16 @@ export async function openSqlite(
     const pending = migrations.slice(
       migrations.length - enables.filter((each) => isMigration(each)).length,
     );
-    const foreignKeys = pending.every((each) => usesForeignKeys(each, format === "effects"));
+    const { trials } = replica.backend as SqliteBackend;
+    const { revision } = trials;
+    const foreignKeys = pending.every((each) => !trials.withoutForeignKeys.has(each));
     const { outcome, payload } =
       format === "effects"
         ? (prepare({ name: "a migration", upgrade: { enables, foreignKeys } })[0] as Prepared)
         : inputs.tryUpgrade({ enables, foreignKeys }, seed(), NOW, level);
+    if (revision !== trials.revision) {
+      return upgrade();
+    }
     return outcome?.failure
       ? decode(Buffer.from(outcome.result))
       : apply(EntryKind.migration, payload);

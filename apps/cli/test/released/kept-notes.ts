@@ -15,9 +15,8 @@ export async function searchNotes(dataDir: string): Promise<unknown> {
   const Notes = defineService({
     name: "notes",
     database: "sqlite",
-    exactMigrations: true,
     migrations: [
-      importDatabase(`${dataDir}.db`, { keepIndexes: true }),
+      importDatabase(`${dataDir}.db`),
       "PRAGMA defer_foreign_keys = ON; INSERT INTO tags VALUES (7, 'fruit'); INSERT INTO notes VALUES (7)",
     ],
     methods: ({ read }) => ({

@@ -35,7 +35,6 @@ const DEFAULTS = {
   database: undefined,
   ignoreDivergence: undefined,
   migrations: [],
-  exactMigrations: undefined,
   shards: 1,
   shardBy: undefined,
   groupId: FIRST_GROUP,
@@ -55,7 +54,6 @@ const RULES = {
   database: is.matching('"sqlite"', (database) => database === "sqlite"),
   ignoreDivergence: is.boolean,
   migrations: is.array,
-  exactMigrations: is.boolean,
   shards: is.integer(1, MAX_SHARDS),
   shardBy: is.string,
   groupId: is.integer(FIRST_GROUP, 2 ** 32 - MAX_SHARDS),
@@ -221,9 +219,6 @@ function stateProblems(service: Service): string[] {
       ? []
       : `migrations[${at}]: must be a synchronous function${state === "sqlite" ? " or SQL text" : ""}`,
   );
-  if (service.exactMigrations === true && service.database === undefined) {
-    problems.push("exactMigrations: needs database");
-  }
   if (state !== "sqlite") {
     const initial = state();
     const problem =

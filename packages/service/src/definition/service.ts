@@ -164,21 +164,15 @@ export interface ReplicatedOptions<State, M extends Methods> {
    * The changes of the state's format, oldest first: functions, or SQL scripts for SQLite. The leader tries all new ones, and logs
    * them only if all succeed. Add new ones at the end, and never change one that has succeeded.
    *
-   * A migration that executes `PRAGMA foreign_keys = OFF` runs without foreign key actions, and its foreign keys are checked at
-   * the end. With `database`, so does a table rebuild. See also `exactMigrations`.
-   * `BEGIN` and `COMMIT` are ignored. A function may run several times.
+   * A migration that executes `PRAGMA foreign_keys = OFF`, or drops a table to which rows refer, runs without foreign key actions.
+   * Its foreign keys are checked at the end. `BEGIN` and `COMMIT` are ignored. A function runs several times, so it must create
+   * its iterators itself.
    *
    * With state in memory, a migration changes its argument, as in `(state) => void (state.tags = new Map())`. The leader tries
    * it on a copy. A failed migration enables nothing, and the leader
    * retries it every 30 seconds.
    */
   readonly migrations?: readonly (string | ((state: State) => void))[] | undefined;
-  /**
-   * Only the statements that a migration executes can turn off its foreign key actions, and `PRAGMA defer_foreign_keys = ON` works.
-   * It needs `database`. Set it in every new service. Default false: `DROP TABLE` or `PRAGMA foreign_keys = OFF` anywhere in the text,
-   * even in a comment, turns off the actions.
-   */
-  readonly exactMigrations?: boolean | undefined;
   /** The number of shards, from 1 to 4,096. Each is a raft group with its own state. It cannot be changed later. Default 1. */
   readonly shards?: number | undefined;
   /** The input field whose value selects the shard. An input that is a string or a number selects it by itself. */
@@ -210,7 +204,6 @@ export interface ReplicatedService<M extends Methods = Methods> {
   readonly database?: "sqlite" | undefined;
   readonly ignoreDivergence?: boolean | undefined;
   readonly migrations: readonly (string | ((state: never) => void))[];
-  readonly exactMigrations?: boolean | undefined;
   readonly shards: number;
   readonly shardBy: string | undefined;
   readonly groupId: number;

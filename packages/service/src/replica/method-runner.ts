@@ -5,7 +5,6 @@ import { isStrict, type ReplicatedService } from "../definition/service.ts";
 import { encodeValue } from "../definition/values.ts";
 import { asRejection, isUnexpected, type MethodError, Rejection, UNAVAILABLE } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
-import { MIGRATION_LOGGERS } from "../sqlite/import-database.ts";
 import { NO_KEY } from "../watchdog/protocol.ts";
 import type { Watchdog } from "../watchdog/watchdog.ts";
 import type { Backend, Migration, WriteStart } from "./backend.ts";
@@ -76,37 +75,32 @@ export class MethodRunner {
     checksum: number,
     check?: () => void,
   ): Outcome {
-    const { name, migrations, exactMigrations = false } = this.#service;
-    const context = {
-      number: 0,
-      isExact: exactMigrations,
-      warn: (problem: string): void =>
-        this.#logger.warn({ service: name }, `migration ${context.number} ${problem}`),
-    };
+    const { migrations } = this.#service;
+    const isListed = (at: number): boolean =>
+      capabilities.includes(migrationCapability(migrations[at], at));
+    let number = 0;
     function* listed(): Generator<Migration> {
       for (const [at, migration] of migrations.entries()) {
-        if (capabilities.includes(migrationCapability(migration, at))) {
-          context.number = at + 1;
+        if (isListed(at)) {
+          number = at + 1;
           yield migration;
         }
       }
     }
-    if (this.#service.state === "sqlite") {
-      MIGRATION_LOGGERS.set(this.#backend.state as object, this.#logger);
-    }
+    const context = { includesLast: isListed(migrations.length - 1), logger: this.#logger };
     this.#backend.beginWrite(start, true);
     const migrate = (): void => {
       this.#backend.migrate(listed(), context);
       check?.();
     };
-    const outcome = this.#run(() => `migration ${context.number}`, checksum, migrate);
+    const outcome = this.#run(() => `migration ${number}`, checksum, migrate);
     const { failure } = outcome;
     // The message of an unexpected error already names the migration.
     return failure === null || isUnexpected(failure.code)
       ? outcome
       : {
           ...outcome,
-          result: encodeFailure(failure.code, `${failure.message} (migration ${context.number})`),
+          result: encodeFailure(failure.code, `${failure.message} (migration ${number})`),
         };
   }
 

@@ -1,6 +1,7 @@
 // Hot path: per statement. Bench: apps/bench service.
 import type * as Sqlite from "node:sqlite";
 import { crc32 } from "node:zlib";
+import type { Logger } from "@dt/raft";
 import { CONSTRAINT, MAX_MESSAGE_LENGTH, Rejection } from "../errors.ts";
 import type { Query, SqliteDatabase, SqlValue } from "./database.ts";
 import { FAILS, PRIVILEGED, type Recording, restore, type Step, SUCCEEDS } from "./recording.ts";
@@ -32,8 +33,15 @@ export function loadSqlite(): typeof Sqlite {
 /** The connection of each `database`. */
 export const CONNECTIONS: WeakMap<object, Connection> = new WeakMap();
 
-export type How = "get" | "all" | "values" | "run";
+type How = "get" | "all" | "values" | "run";
 type Bound = Exclude<SqlValue, boolean | undefined>;
+
+/** What SQLite's authorizer reports of a statement, or of a trigger that it fires. */
+export interface Change {
+  readonly kind: "insert" | "update" | "delete";
+  readonly table: string;
+  readonly column: string | null;
+}
 
 interface Prepared {
   readonly statement: Sqlite.StatementSync;
@@ -50,10 +58,10 @@ export class Connection {
   /** For dt's own statements, which are not limited. */
   readonly db: Sqlite.DatabaseSync;
   readonly database: SqliteDatabase = Object.freeze({
-    get: (...query: Query) => this.#call(query, "get") as never,
-    all: (...query: Query) => this.#call(query, "all") as never,
-    values: (...query: Query) => this.#call(query, "values") as never,
-    run: (...query: Query) => this.#call(query, "run") as never,
+    get: (...query: Query) => this.#execute(query, "get") as never,
+    all: (...query: Query) => this.#execute(query, "all") as never,
+    values: (...query: Query) => this.#execute(query, "values") as never,
+    run: (...query: Query) => this.#execute(query, "run") as never,
   });
   /** What the running method may do. Null between methods. */
   access: Access | null = null;
@@ -67,15 +75,10 @@ export class Connection {
   mayFlush = false;
   /** Receives each text of a migration before it runs, and may throw. */
   onText: ((sql: string) => void) | null = null;
-  /** Wraps each call of a migration function. `repeat` stands for an import, whose rows need not stay in memory. */
-  intercept:
-    | ((
-        query: Query,
-        how: How,
-        execute: () => unknown,
-        repeat?: (db: SqliteDatabase) => void,
-      ) => unknown)
-    | null = null;
+  /** Receives each table that a statement of a migration may change, with the column of an update. It must run no statement. */
+  onChange: ((change: Change) => void) | null = null;
+  /** For the warnings of an import. */
+  logger: Logger | null = null;
   /** The first fault of the machine since this was reset. The method's later statements fail with it too. */
   fault: Error | null = null;
   /** An error that a replay would not repeat. It fails the write or the migration, even if that catches it. */
@@ -98,10 +101,19 @@ export class Connection {
     const { DatabaseSync, constants } = loadSqlite();
     this.db = new DatabaseSync(path, { readOnly: isReadOnly });
     CONNECTIONS.set(this.database, this);
+    const kinds: Readonly<Record<number, Change["kind"]>> = {
+      [constants.SQLITE_INSERT]: "insert",
+      [constants.SQLITE_UPDATE]: "update",
+      [constants.SQLITE_DELETE]: "delete",
+    };
     this.db.setAuthorizer((action, first, second, database) => {
       const { access } = this;
       if (access !== null && isSkipped(constants, access, action, first)) {
         return constants.SQLITE_IGNORE;
+      }
+      const kind = kinds[action];
+      if (access !== null && kind !== undefined) {
+        this.onChange?.({ kind, table: first ?? "", column: second });
       }
       const reason =
         access === null ? null : deniedReason(constants, access, action, first, second, database);
@@ -187,12 +199,6 @@ export class Connection {
   forgetStatements(): void {
     this.#statements.clear();
     this.#replayed.clear();
-  }
-
-  #call(query: Query, how: How): unknown {
-    return this.intercept === null
-      ? this.#execute(query, how)
-      : this.intercept(query, how, this.#execute.bind(this, query, how));
   }
 
   #execute([sql, ...values]: Query, how: How): unknown {

@@ -1,12 +1,17 @@
 import type { DatabaseSync } from "node:sqlite";
 import { CONSTRAINT, Rejection } from "../errors.ts";
+import type { Change } from "./connection.ts";
 import { quote } from "./tables.ts";
 
 const FIND_ORPHAN = 'SELECT "table" AS child, parent FROM pragma_foreign_key_check LIMIT 1';
 const FIND_CHILDREN = `SELECT child.name, "from" FROM sqlite_schema AS child, pragma_foreign_key_list(child.name)
   WHERE child.type = 'table' AND "table" = ? COLLATE NOCASE AND child.name <> "table" COLLATE NOCASE`;
-const FIND_ACTION = `SELECT 1 FROM sqlite_schema AS child, pragma_foreign_key_list(child.name)
-  WHERE child.type = 'table' AND (on_update NOT IN ('NO ACTION', 'RESTRICT') OR on_delete NOT IN ('NO ACTION', 'RESTRICT'))`;
+/** A `REPLACE` deletes rows, and may be declared in the table. `rowid` can be another name of the key. */
+const FIND_ACTION = `SELECT child.name FROM sqlite_schema AS child, pragma_foreign_key_list(child.name), sqlite_schema AS parent
+  WHERE child.type = 'table' AND "table" = :table COLLATE NOCASE AND parent.name = :table AND parent.type = 'table' AND (
+    on_delete NOT IN ('NO ACTION', 'RESTRICT') AND (:deletes OR parent.sql LIKE '%CONFLICT%REPLACE%')
+    OR on_update NOT IN ('NO ACTION', 'RESTRICT') AND (:column = 'ROWID' OR :column COLLATE NOCASE IN (
+      SELECT coalesce("to", name) FROM pragma_table_info(:table) WHERE pk OR "to" NOT NULL)))`;
 const FIND_DEFERRED = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND sql LIKE '%DEFERRED%'";
 
 /** The temporary tables that `checkDeferred` needs. */
@@ -48,8 +53,11 @@ export class ForeignKeys {
     return [...found].slice(1);
   }
 
-  hasActions(): boolean {
-    return this.#db.prepare(FIND_ACTION).get() !== undefined;
+  /** A table whose `ON DELETE` or `ON UPDATE` action this change may fire, or null. */
+  childWithAction({ kind, table, column }: Change, replaces: boolean): string | null {
+    const deletes = Number(kind === "delete" || replaces);
+    const child = this.#db.prepare(FIND_ACTION).get({ table, column, deletes });
+    return child === undefined ? null : String(child["name"]);
   }
 
   checkAllRows(hasDropped: boolean): void {

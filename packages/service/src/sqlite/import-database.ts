@@ -1,12 +1,10 @@
 import { isUtf8 } from "node:buffer";
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
-import { warnOfUnknown } from "@dt/codec/internal";
-import type { Logger } from "@dt/raft";
-import { Rejection } from "../errors.ts";
+import { is } from "@dt/codec/internal";
+import { checker, Rejection } from "../errors.ts";
 import { type Connection, CONNECTIONS, loadSqlite } from "./connection.ts";
 import type { Database } from "./database.ts";
-import { timeZoneProblem } from "./schema-warnings.ts";
 import { wordsOf } from "./sql-rules.ts";
 import { foldName, quote } from "./tables.ts";
 
@@ -19,8 +17,6 @@ const WITHOUT_ROWS = /^(?:fts5vocab|fts4aux|fts3tokenize)$/u;
 const DAMAGED: ReadonlySet<unknown> = new Set([11, 26, 522]);
 /** The file of each migration that `importDatabase` has created. */
 const PATHS = new WeakMap<object, string>();
-/** The logger of each state that a migration has received. */
-export const MIGRATION_LOGGERS: WeakMap<object, Logger> = new WeakMap();
 /** Tables come first, including those that store a virtual table. Triggers must not run for the copied rows. */
 const OBJECTS = `
   SELECT name, type, sql, rootpage, (SELECT wr FROM pragma_table_list(object.name)) AS wr FROM sqlite_schema AS object
@@ -39,35 +35,19 @@ const OLD_OBJECTS = `
  * The file may have any size. Each shard gets all rows.
  *
  * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, statistics, and full-text and R-tree tables.
- * With `keepIndexes`, every search gives the file's result. Without it, a full-text index is rebuilt from its content.
+ * Every search gives the file's result, because full-text indexes are copied and not rebuilt.
  * It fails, and the node logs why, if the file breaks a constraint or the rules for SQL in the service reference, or has text that is not UTF-8.
- *
- * A write fails when it reaches the modifier `localtime` or `utc`. The leader logs a warning for each table or trigger that has one.
- * With `rejectTimeZones`, the import fails instead.
  */
-export function importDatabase(
-  path: string,
-  options:
-    | { readonly rejectTimeZones?: boolean | undefined; readonly keepIndexes?: boolean | undefined }
-    | undefined,
-): (db: Database) => void;
-/** Creates a migration that copies the schema and the rows of a SQLite file. It only warns of `localtime` and `utc`. */
 export function importDatabase(path: string): (db: Database) => void;
-export function importDatabase(
-  path: string,
-  options: {
-    readonly rejectTimeZones?: boolean | undefined;
-    readonly keepIndexes?: boolean | undefined;
-  } = {},
-): (db: Database) => void {
-  warnOfUnknown("importDatabase", options, { rejectTimeZones: true, keepIndexes: true });
+export function importDatabase(path: string, ...rest: unknown[]): (db: Database) => void {
+  checker.check({ path }, { path: is.string });
+  if (rest[0] !== undefined) {
+    checker.reject(["importDatabase takes no options"]);
+  }
   const migration = (db: Database): void => {
     const connection = CONNECTIONS.get(db);
     const exact = connection?.hasExactLevel === true ? connection : null;
-    if (connection?.intercept) {
-      connection.intercept([""], "get", () => migration(db), migration);
-      return;
-    }
+    const isInput = connection?.recording === null;
     // This text lets the rows arrive in any order. Their foreign keys are checked at the end.
     db.run("PRAGMA foreign_keys = OFF");
     // SQLite's own error names neither the file nor the cause.
@@ -82,14 +62,13 @@ export function importDatabase(
         checkLastPage(source, path);
       }
       if (objects.length === 0) {
-        MIGRATION_LOGGERS.get(db)?.warn({ path }, `${path} has no tables, so nothing is imported`);
+        CONNECTIONS.get(db)?.logger?.warn(
+          { path },
+          `${path} has no tables, so nothing is imported`,
+        );
       }
       for (const { name, type, sql, wr, rootpage } of objects) {
         object = `${String(type)} ${String(name)}`;
-        const problem = options.rejectTimeZones ? timeZoneProblem(String(name), String(sql)) : null;
-        if (problem !== null) {
-          throw new Error(`${problem}; remove the modifier from the file`);
-        }
         if (exact !== null && type === "table" && rootpage === 0n) {
           declareVirtual(exact, String(name), String(sql));
         } else if (moduleOf(String(sql)) === undefined) {
@@ -103,7 +82,7 @@ export function importDatabase(
       }
       object = null;
       warnOfHeader(source, db, path);
-      if (exact !== null && options.keepIndexes !== true) {
+      if (exact !== null && isInput) {
         for (const { name, sql } of objects) {
           refreshIndex(source, db, String(name), String(sql));
         }
@@ -122,6 +101,10 @@ export function importDatabase(
   };
   PATHS.set(migration, path);
   return migration;
+}
+
+export function isImport(migration: object): boolean {
+  return PATHS.has(migration);
 }
 
 /** The size of the file that a migration imports, or 0. */
@@ -171,10 +154,6 @@ function refreshIndex(source: DatabaseSync, db: Database, name: string, sql: str
     return;
   }
   if (/\bcontent\s*=/iu.test(sql)) {
-    MIGRATION_LOGGERS.get(db)?.warn(
-      { table: name },
-      `the import rebuilds ${name}, which can change search results; set keepIndexes to copy it`,
-    );
     if (module === "fts5") {
       // Its rebuild command cannot read a virtual table.
       db.run(`INSERT INTO ${quote(name)} (${quote(name)}) VALUES ('delete-all')`);
@@ -189,7 +168,7 @@ function warnOfHeader(source: DatabaseSync, db: Database, path: string): void {
   for (const pragma of ["user_version", "application_id"]) {
     const value = Number(source.prepare(`PRAGMA ${pragma}`).get()?.[pragma]);
     if (value !== 0) {
-      MIGRATION_LOGGERS.get(db)?.warn(
+      CONNECTIONS.get(db)?.logger?.warn(
         { path },
         `the import omits ${pragma} = ${value}, so an export has 0`,
       );
@@ -215,10 +194,6 @@ function rebuildVirtual(
     copySettings(source, db, name);
   }
   if (!WITHOUT_ROWS.test(module ?? "")) {
-    MIGRATION_LOGGERS.get(db)?.warn(
-      { table: name },
-      `below feature level 6, the import rebuilds ${name}, which can change search results`,
-    );
     const language = module === "fts4" ? /\blanguageid\s*=\W*(\w+)/iu.exec(sql) : null;
     copyRows(source, db, name, hasRowid, language?.[1]);
   }

@@ -1,21 +1,17 @@
 import { CONSTRAINT, Rejection } from "../errors.ts";
-import type { Migration, MigrationContext } from "../replica/backend.ts";
-import type { Connection } from "./connection.ts";
+import type { Migration } from "../replica/backend.ts";
+import type { Change, Connection } from "./connection.ts";
 import type { ForeignKeys } from "./foreign-keys.ts";
-import { FunctionRuns } from "./function-runs.ts";
-import { droppedTable, explainTemporary, usesForeignKeys, wordsOf } from "./sql-rules.ts";
+import { isRepeatable, runTwice } from "./function-check.ts";
+import { isImport } from "./import-database.ts";
+import { droppedTable, explainTemporary, pragmaValues, wordsOf } from "./sql-rules.ts";
 import { foldName } from "./tables.ts";
-import { importedBytes } from "./import-database.ts";
-
-const DEFERS = /^\s*PRAGMA\s+(?:\w+\s*\.\s*)?defer_foreign_keys\s*[=(]\s*(?:ON|TRUE|YES|1)\b/iu;
-const CHANGES_ROWS = /\b(?<!\bON\s+)(?:DELETE|UPDATE|REPLACE)\b/iu;
 
 /** What the trials of the pending migrations have shown. */
 export class Trials {
   /** Rises when a trial fails and must start again. */
   revision = 0;
   readonly withoutForeignKeys: Set<Migration> = new Set();
-  readonly functions: FunctionRuns = new FunctionRuns();
 
   /** Returns the error that ends the trial. */
   restart(): Rejection {
@@ -46,101 +42,119 @@ export class Migrator {
     }
   }
 
-  run(migration: Migration, context: MigrationContext): void {
+  run(migration: Migration): void {
     const [writer, trials] = [this.#writer, this.#trials];
     const hasEffects = writer.recording !== null;
-    const mayDefer = context.isExact && hasEffects && writer.hasExactLevel;
-    // A function that runs to its end can be replayed, although it has consumed its input.
-    const runsToEnd =
-      context.isExact && typeof migration !== "string" && importedBytes(migration) === 0;
-    const seen = this.#watch(mayDefer, runsToEnd);
-    let failure: { readonly error: unknown } | null = null;
-    let isValid = true;
-    try {
-      if (typeof migration === "string") {
-        writer.script(migration);
-      } else if (trials !== null && hasEffects) {
-        isValid = trials.functions.run(migration, writer, context);
-      } else {
-        migration(writer.database as never);
-      }
-    } catch (error) {
-      failure = { error: explainTemporary(error, seen.lastText) };
+    const isUnproven =
+      hasEffects &&
+      typeof migration !== "string" &&
+      !isImport(migration) &&
+      !isRepeatable(migration);
+    let seen!: Seen;
+    if (isUnproven) {
+      // An interrupted run could hide that it has consumed an iterator.
+      runTwice(migration, writer, () => (seen = this.#watch(migration, false)).failure === null);
+    } else {
+      seen = this.#watch(migration, trials !== null && this.#hasKeys);
     }
-    writer.onText = null;
-    const needsKeysOff = seen.needsKeysOff || seen.children.size > 0;
-    if (trials !== null && this.#hasKeys && needsKeysOff) {
+    if (trials !== null && this.#hasKeys && (seen.needsKeysOff || seen.children.size > 0)) {
       trials.withoutForeignKeys.add(migration);
-      trials.functions.noteInterruption(context.number);
-      isValid = false;
-    }
-    if (trials !== null && !isValid) {
       throw trials.restart();
     }
-    if (failure !== null) {
-      throw seen.defers && !mayDefer ? explainDeferral(failure.error) : failure.error;
+    if (seen.failure !== null) {
+      throw seen.failure.error;
     }
-    if (seen.defers && mayDefer) {
+    if (seen.lostAction !== null) {
+      throw new Rejection(
+        CONSTRAINT,
+        `PRAGMA foreign_keys = ON cannot take effect within a migration, so ${seen.lostAction}; move the later statements to a migration of their own`,
+      );
+    }
+    if (seen.defers) {
       writer.unlimited(() => this.#keys.checkAllRows(false));
       writer.runPrivileged("PRAGMA defer_foreign_keys = OFF");
     }
-    const isOffByText = hasEffects && !context.isExact && !this.#hasKeys && !needsKeysOff;
-    if (isOffByText && seen.changesRows && writer.unlimited(() => this.#keys.hasActions())) {
-      context.warn(
-        "runs without ON DELETE and ON UPDATE actions, because its text has DROP TABLE or foreign_keys = OFF; exactMigrations runs them, which can change its result unless it executes that pragma",
-      );
-    }
   }
 
-  #watch(mayDefer: boolean, runsToEnd: boolean): Seen {
+  /** Runs the migration once. With `mayInterrupt`, it ends at the first statement that needs foreign keys off. */
+  #watch(migration: Migration, mayInterrupt: boolean): Seen {
     const writer = this.#writer;
-    const hasEffects = writer.recording !== null;
-    const children = new Set<string>();
-    const seen = { lastText: "", defers: false, needsKeysOff: false, changesRows: false, children };
+    const seen = new Seen();
     writer.forgetStatements();
     writer.onText = (sql) => {
-      const words = wordsOf(sql);
-      seen.lastText = sql;
-      seen.changesRows ||= CHANGES_ROWS.test(words);
-      if (hasEffects && this.#hasKeys && DEFERS.test(words)) {
-        seen.defers = true;
-        if (mayDefer) {
-          writer.runPrivileged("PRAGMA defer_foreign_keys = ON");
-        }
-      }
-      const table = hasEffects ? droppedTable(sql) : null;
-      if (table === null) {
-        seen.needsKeysOff ||=
-          (children.size > 0 && !/^\s*DROP\b[^;]*(?:;\s*)?$/iu.test(words)) ||
-          !usesForeignKeys(words, hasEffects);
-      } else {
-        this.#hasDropped = true;
-        writer
-          .unlimited(() => this.#keys.dependentsOf(table))
-          .forEach((each) => children.add(foldName(each)));
-        children.delete(foldName(table));
-      }
-      if (seen.needsKeysOff && this.#hasKeys && this.#trials !== null && !runsToEnd) {
+      this.#findLostAction(seen);
+      this.#note(sql, seen);
+      if (seen.needsKeysOff && mayInterrupt) {
         throw new Error("the migration starts again without foreign keys");
       }
     };
+    try {
+      if (typeof migration === "string") {
+        writer.script(migration);
+      } else {
+        migration(writer.database as never);
+      }
+      this.#findLostAction(seen);
+    } catch (error) {
+      seen.failure = { error: explainTemporary(error, seen.lastText) };
+    }
+    writer.onText = writer.onChange = null;
     return seen;
+  }
+
+  #note(sql: string, seen: Seen): void {
+    const writer = this.#writer;
+    const { children } = seen;
+    const words = wordsOf(sql);
+    const keys = pragmaValues(words, "foreign_keys");
+    seen.lastText = sql;
+    seen.needsKeysOff ||= keys.includes(false);
+    // A migration in a log of inputs keeps the rules under which it was logged.
+    if (writer.recording === null) {
+      return;
+    }
+    if (this.#hasKeys && pragmaValues(words, "defer_foreign_keys").includes(true)) {
+      seen.defers = true;
+      writer.runPrivileged("PRAGMA defer_foreign_keys = ON");
+    }
+    if (!this.#hasKeys && keys.length > 0) {
+      // The authorizer sees a statement only when it is compiled.
+      writer.forgetStatements();
+      writer.onChange = keys.at(-1) ? (change) => void seen.changes.push(change) : null;
+    }
+    const table = droppedTable(sql);
+    if (table === null) {
+      seen.needsKeysOff ||= children.size > 0 && !/^\s*DROP\b[^;]*(?:;\s*)?$/iu.test(words);
+    } else {
+      this.#hasDropped = true;
+      writer
+        .unlimited(() => this.#keys.dependentsOf(table))
+        .forEach((each) => children.add(foldName(each)));
+      children.delete(foldName(table));
+    }
+  }
+
+  /** Examines the changes of the last text. A table that it has dropped no longer counts, because its child rows are meant to stay. */
+  #findLostAction(seen: Seen): void {
+    for (const change of seen.changes.splice(0)) {
+      const replaces = /\bOR\s+REPLACE\b|\bREPLACE\s+INTO\b/iu.test(wordsOf(seen.lastText));
+      const child = this.#writer.unlimited(() => this.#keys.childWithAction(change, replaces));
+      if (child !== null) {
+        seen.lostAction ??= `a change of ${change.table} would not reach ${child}`;
+      }
+    }
   }
 }
 
-/** What the statements of one migration have done. */
-interface Seen {
-  readonly lastText: string;
-  readonly defers: boolean;
-  readonly needsKeysOff: boolean;
-  readonly changesRows: boolean;
+/** What the statements of one run of a migration have done. */
+class Seen {
+  lastText = "";
+  defers = false;
+  needsKeysOff = false;
   /** The tables whose rows refer to a dropped table. That is harmless only if the next statements drop them too. */
-  readonly children: ReadonlySet<string>;
-}
-
-function explainDeferral(cause: unknown): unknown {
-  const hint = "defer_foreign_keys needs exactMigrations and feature level 6";
-  return cause instanceof Rejection && cause.code === CONSTRAINT
-    ? new Rejection(CONSTRAINT, `${cause.message}; ${hint}`, { cause })
-    : cause;
+  readonly children = new Set<string>();
+  /** What the last text has changed without foreign keys, although the migration has turned them on again. */
+  readonly changes: Change[] = [];
+  lostAction: string | null = null;
+  failure: { readonly error: unknown } | null = null;
 }

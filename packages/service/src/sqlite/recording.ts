@@ -2,7 +2,7 @@
 import { Rejection, TOO_LARGE } from "../errors.ts";
 import type { SqlValue } from "./database.ts";
 
-export const MAX_BYTES: number = 64 << 20;
+const MAX_BYTES = 64 << 20;
 const SEGMENT_BYTES = 256 << 10;
 /** About what the numbers and the punctuation of a step or a value take. */
 const ITEM_BYTES = 8;
@@ -30,6 +30,9 @@ interface SegmentSink {
 export class Recording {
   readonly texts: string[] = [];
   readonly steps: Step[] = [];
+  /** The steps and their changed rows so far, including those of earlier segments. */
+  stepCount = 0;
+  rowCount = 0;
   #positions: Map<string, number> | null = null;
   #bytes = 0;
   readonly #sink: SegmentSink | undefined;
@@ -49,6 +52,8 @@ export class Recording {
     }
     this.#bytes += ITEM_BYTES;
     this.steps.push(step);
+    this.stepCount++;
+    this.rowCount += Math.max(changes, 0);
   }
 
   /** Moves a full segment to the sink. Without one, throws DT_SERVICE_TOO_LARGE. */

@@ -13,6 +13,7 @@ export type StatementKind = "query" | "rows" | "other";
 const NOT_KEYWORDS = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[^]*?(?:\*\/|$)/gu;
 const DROP_TABLE =
   /^\s*DROP\s+TABLE\b\s*(?:IF\s+EXISTS\b\s*)?(?:['"`[]?main['"`\]]?\s*\.\s*)?(?:([\w$\P{ASCII}]+)|\[([^\]]*)\]|(['"`])((?:\3\3|(?!\3)[^])*)\3)[\s;]*$/iu;
+const SETS_KEYS = /\bPRAGMA\s+(?:\w+\s*\.\s*)?((?:defer_)?foreign_keys)\s*[=(]\s*(\w+)/giu;
 /** The pragmas that change nothing. Full-text and R-tree tables use the first two themselves. */
 const PRAGMAS: ReadonlySet<string> = new Set([
   "data_version",
@@ -56,7 +57,7 @@ export function wordsOf(sql: string): string {
   return sql.replaceAll(NOT_KEYWORDS, (text) => ` ${/^['"`[](\w+).$/u.exec(text)?.[1] ?? ""} `);
 }
 
-function withoutComments(sql: string): string {
+export function withoutComments(sql: string): string {
   return sql.replaceAll(NOT_KEYWORDS, (text) => (/^[-/]/u.test(text) ? " " : text));
 }
 
@@ -86,14 +87,14 @@ export function kindOf(sql: string): StatementKind {
   return ["SELECT", "VALUES", "PRAGMA", "EXPLAIN"].includes(first) ? "query" : "other";
 }
 
-/**
- * Whether this text leaves foreign key actions on. With `protectsChildren`, dropping a table never deletes the rows that refer to it.
- */
-export function usesForeignKeys(migration: unknown, protectsChildren: boolean): boolean {
-  const text = String(migration);
-  const isTurnedOff =
-    /\bPRAGMA\s+(?:\w+\s*\.\s*)?foreign_keys\s*[=(]\s*['"]?(?:OFF|FALSE|NO|0)\b/iu.test(text);
-  return !isTurnedOff && !(protectsChildren && /\bDROP\s+TABLE\b/iu.test(text));
+/** The values to which these words set a pragma, in their order. */
+export function pragmaValues(
+  words: string,
+  name: "foreign_keys" | "defer_foreign_keys",
+): boolean[] {
+  return [...words.matchAll(SETS_KEYS)]
+    .filter(([, found]) => found?.toLowerCase() === name)
+    .map(([, , value = ""]) => /^(?:ON|TRUE|YES|0*[1-9]\d*)$/iu.test(value));
 }
 
 /** Whether SQLite should skip this part of a migration. Schema tools write it, and dt does the same around the migration. */

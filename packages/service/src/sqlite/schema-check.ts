@@ -1,6 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import { messageOf } from "@dt/codec/internal";
-import { keywordsOf } from "./sql-rules.ts";
+import { CONSTRAINT, Rejection } from "../errors.ts";
+import { keywordsOf, withoutComments } from "./sql-rules.ts";
 import { quote } from "./tables.ts";
 
 const TIME_ZONE =
@@ -9,27 +10,32 @@ const OBJECTS = "SELECT type, name, tbl_name AS target, sql FROM sqlite_schema W
 
 type SchemaObject = Record<"type" | "name" | "target" | "sql", string>;
 
-/** Describes the objects that SQLite accepts, but that fail the calls which use them. */
-export function* schemaWarnings(db: DatabaseSync): Generator<string> {
-  for (const object of db.prepare(OBJECTS).all() as SchemaObject[]) {
-    const { type, name, sql } = object;
-    const remedy = `add a migration that recreates ${name}`;
-    const problem = timeZoneProblem(name, sql);
-    if (problem !== null) {
-      yield `${problem}; ${remedy} without the modifier`;
-    }
-    const text = type === "trigger" || type === "view" ? doubleQuotedString(db, object) : null;
-    if (text !== null) {
-      yield `the ${type} ${name} fails each call that uses it, because ${text} is not a column; ${remedy} with strings in single quotes`;
-    }
+/**
+ * Throws DT_SERVICE_CONSTRAINT if `after` has an object that SQLite accepts, but that fails the calls which use it. An object that
+ * has that fault in `before` too blocks no migration.
+ */
+export function checkAddedObjects(before: DatabaseSync, after: DatabaseSync): void {
+  const problems = [...problemsOf(after)];
+  const known = problems.length === 0 ? [] : [...problemsOf(before)];
+  const added = problems.filter((each) => !known.includes(each));
+  if (added.length > 0) {
+    const remedy = "Correct the definition, or add a migration that recreates the object";
+    throw new Rejection(CONSTRAINT, `${added.join("; ")}. ${remedy}`);
   }
 }
 
-export function timeZoneProblem(name: string, sql: string): string | null {
-  // Reads may use the time zone.
-  return !sql.startsWith("CREATE VIEW") && TIME_ZONE.test(sql)
-    ? `${name} uses the modifier localtime or utc, which fails each write that evaluates it`
-    : null;
+function* problemsOf(db: DatabaseSync): Generator<string> {
+  for (const object of db.prepare(OBJECTS).all() as SchemaObject[]) {
+    const { type, name, sql } = object;
+    // Reads may use the time zone.
+    if (type !== "view" && TIME_ZONE.test(withoutComments(sql))) {
+      yield `the ${type} ${name} uses the modifier localtime or utc, which fails each write that evaluates it`;
+    }
+    const text = type === "trigger" || type === "view" ? doubleQuotedString(db, object) : null;
+    if (text !== null) {
+      yield `the ${type} ${name} fails each call that uses it, because ${text} is not a column, and a string needs single quotes`;
+    }
+  }
 }
 
 /** Compiles a statement that uses the object. SQLite reports only the first error, which may belong to another trigger or view. */
