@@ -1,5 +1,5 @@
 import { ExitCode, startNode, type RunningNode } from "@dt/cluster";
-import { FreshAcl, startStep, NODE_NAMES } from "@dt/cluster/internal";
+import { FreshAcl, startStep, NODE_RULES } from "@dt/cluster/internal";
 import { treeMemory } from "@dt/kv";
 import { addBroker, offlineQueue, type Broker } from "@dt/mq/broker";
 import type { RaftError } from "@dt/raft";
@@ -86,7 +86,7 @@ export async function startServer(
   try {
     node = await startNode(
       {
-        ...pickKnown(config, NODE_NAMES),
+        ...pickKnown(config, NODE_RULES),
         security,
         logger,
         seeds: (config.seeds ?? []).concat(config.seed ?? []),

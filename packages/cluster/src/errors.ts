@@ -1,4 +1,4 @@
-import { CodedError, messageOf } from "@dt/codec/internal";
+import { CodedError, messageOf, OptionChecker } from "@dt/codec/internal";
 import { LogError } from "@dt/raft-log-file";
 import { isOutOfSpace } from "@dt/raft-log-file/internal";
 import { describeExitCode, ExitCode } from "./exit-code.ts";
@@ -234,6 +234,11 @@ export class ServerError extends CodedError<ServerFault> {
 export function argumentError(reason: string, options?: ErrorOptions): ServerError {
   return new ServerError({ code: "DT_SERVER_ARGUMENT", reason }, options);
 }
+
+/** Throws DT_SERVER_ARGUMENT. */
+export const checker: OptionChecker = new OptionChecker((problems) =>
+  argumentError(problems.join("; ")),
+);
 
 export function fileError(file: string, reason: unknown, cause?: unknown): ServerError {
   const fault = { code: "DT_SERVER_BACKUP_FILE", file, reason: messageOf(reason) } as const;

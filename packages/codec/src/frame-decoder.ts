@@ -24,7 +24,7 @@ export function resolveFrameDecoderOptions(
     minFrameBytes: is.integer(0, maxFrameBytes),
   };
   const problems: string[] = [];
-  checkNames(input, Object.keys(rules), problems);
+  checkNames(input, rules, problems);
   checkerOf("FrameDecoder").check(input, rules, problems);
   return Object.freeze({ maxFrameBytes, minFrameBytes });
 }

@@ -60,3 +60,4 @@ export { addDirectoryCommands } from "./server/kv-commands.ts";
 export { diffValues } from "./releases/values/stored-values.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { resolveRelease } from "./releases/records/canary-rule.ts";
+export { checker } from "./errors.ts";

@@ -60,24 +60,6 @@ describe("send", () => {
     ]);
   });
 
-  it("ignores the other fields of a row", async () => {
-    const rows = [7, null, "a7"].map((parent) => ({
-      id: 1,
-      topic: "orders",
-      key: "k",
-      value: "v",
-      createdAt: new Date(),
-      parent,
-    }));
-    const stored = await storedBy(async (producer) => {
-      await producer.sendBatch("orders", rows.map(bad));
-      await producer.send("orders", asJob(bad(rows[0]), { id: "1" }));
-    });
-    expect(stored.map((each) => each.toJSON())).toMatchObject(
-      Array.from({ length: 4 }, () => ({ key: "k", value: "v" })),
-    );
-  });
-
   it("forwards a received message", async () => {
     const message = { key: "k", value: "v", headers: { h: "1" } };
     const [received] = await storedBy((producer) => producer.send("orders", message));
@@ -91,9 +73,11 @@ describe("send", () => {
     [17, ": is not a string"],
     [["a"], ": is not a string"],
     [new Uint16Array(1), ": is not a string"],
-    [{ id: 17 }, ".value: is missing"],
     [{ value: "x", header: { a: "b" } }, ".header: unknown option"],
     [{ value: "x", delayMs: 5 }, ".delayMs: unknown option"],
+    [{ value: "x", runAt: 5 }, ".runAt: unknown option; send the job with topic.queue"],
+    [{ value: "x", createdAt: null }, ".createdAt: unknown option"],
+    [{ value: "x", parent: 7 }, ".parent: is not"],
     [{ key: "k" }, ".value: is missing"],
     [{ value: { id: 17 } }, ".value: is not"],
     [{ value: "x", key: 17 }, ".key: is not"],

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   bidiStream,
   clientStream,
@@ -157,18 +157,19 @@ test("a call adds to the client's metadata, and overrides it", async () => {
   });
 });
 
-test("an interceptor that would be skipped causes a warning", async () => {
-  using emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  await start([
-    { onAnswer() {} },
-    { onAnswer() {} },
-    { onRequest() {}, onAnswer() {} },
-    (() => {}) as Interceptor,
-  ]);
-  expect(emit.mock.calls.map(([message]) => String(message).split(" is ignored")[0])).toEqual([
-    "interceptors[2].onRequest",
-    "interceptors[3]",
-  ]);
+test.for([
+  [{ onRequest() {}, onAnswer() {} }, "interceptors[0].onRequest: cannot be combined"],
+  [() => {}, "interceptors[0]: has no hook"],
+  [{ onReply() {}, onRequets() {} }, "interceptors[0].onRequets: unknown option"],
+] as const)("an interceptor whose code would be skipped is rejected: %#", ([given, problem]) => {
+  expect(() => new RpcServer({}, { interceptors: [given as Interceptor] })).toThrow(problem);
+});
+
+test("a call with an unknown option rejects, and names the remedy", async () => {
+  const { sample } = await start([{ calls: 0, onAnswer() {} } as Interceptor]);
+  await expect(sample.metadata(undefined, { headers: {} } as never)).rejects.toMatchObject({
+    fault: { code: "DT_RPC_OPTIONS", problems: ["headers: unknown option; use metadata"] },
+  });
 });
 
 test("metadata that is not an object of strings is rejected", async () => {

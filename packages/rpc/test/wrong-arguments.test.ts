@@ -59,14 +59,14 @@ test.each<[string, Any, Any, RegExp]>([
     { interceptors: [{ onReply: 5 }] },
     /^interceptors\[0\].onReply: 5 is not a function/,
   ],
-  ["the name of a hook", {}, { interceptors: [{ onRequests() {} }] }, /did you mean onRequest\?/],
-  ["onHandshake", {}, { onHandshake: true }, /^onHandshake: true is not a function/],
   [
-    "a misspelt name",
+    "the name of a hook",
     {},
-    { onHandShake() {} },
-    /^onHandShake: unknown option, did you mean onHandshake\?/,
+    { interceptors: [{ onRequests() {} }] },
+    /\.onRequests: unknown option/,
   ],
+  ["onHandshake", {}, { onHandshake: true }, /^onHandshake: true is not a function/],
+  ["a misspelt name", {}, { onHandShake() {} }, /^onHandShake: unknown option/],
   ["an identity", { identity: "me" }, {}, /^identity: "me" is not an object/],
   ["a cluster id", { identity: { clusterId: 5 } }, {}, /^identity.clusterId: 5 is not a string/],
   [
@@ -84,8 +84,8 @@ test.each<[string, Any, Any, RegExp]>([
 });
 
 describe("valid arguments", () => {
-  test("include custom properties beside the known ones, and null for none", () => {
-    const deps = { logger, trace: 1, interceptors: [{ name: "mine", onReply() {} }] };
+  test("include the state of an interceptor, and null for none", () => {
+    const deps = { logger, interceptors: [{ name: "mine", onReply() {} }] };
     expect(problemsOf(() => new RpcServer({}, deps))).toBe("none");
     const none = { logger: null, interceptors: null, onHandshake: null } as Any;
     expect(problemsOf(() => new RpcServer({ tls: null, auth: null } as Any, none))).toBe("none");
@@ -141,7 +141,7 @@ test.each<[string, () => unknown, RegExp]>([
   [
     "its name",
     () => new RpcClient({ address }).close({ drain: 5 } as Any),
-    /did you mean drainMs\?/,
+    /^drain: unknown option/,
   ],
   [
     "arguments of addService in another order",
@@ -156,7 +156,7 @@ test.each<[string, () => unknown, RegExp]>([
   [
     "an option of createClient",
     () => createClient(ChatDefinition, new RpcClient({ address }), { timeout: 5 } as Any),
-    /^options.timeout: unknown option, did you mean timeoutMs\?/,
+    /^options.timeout: unknown option/,
   ],
 ])("immediately rejects %s of a wrong type", (_name, run, problem) => {
   expect(problemsOf(run)).toMatch(problem);

@@ -1,7 +1,7 @@
 import { applyRecovery, planRecovery, type RecoveryOptions, type RecoveryPlan } from "@dt/cluster";
 import { offlineQueue } from "@dt/mq/broker";
 import { offlineStore } from "@dt/service/internal";
-import { RECOVERY_NAMES } from "@dt/cluster/internal";
+import { RECOVERY_RULES } from "@dt/cluster/internal";
 import { pickKnown } from "@dt/codec/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
@@ -34,7 +34,7 @@ export async function recoverNode(
   const path = findDataDirectory(cwd, name);
   const [nodesPart = "", groupsPart = ""] = options.confirm?.split("; ") ?? [];
   const request = {
-    ...pickKnown(options, RECOVERY_NAMES),
+    ...pickKnown(options, RECOVERY_RULES),
     groups: options.group,
     queue: offlineQueue,
     offlineStore,

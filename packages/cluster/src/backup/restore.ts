@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
+import { ANY, FLAG, type OptionRules } from "@dt/codec/internal";
 import { hasShortRevisions, moveRevisions, type TreeSurvey } from "@dt/kv/internal";
 import type { Member } from "@dt/raft";
 import {
@@ -11,7 +11,7 @@ import {
   type RenewState,
 } from "@dt/raft/internal";
 import { discardBlank } from "@dt/raft-log-file/internal";
-import { argumentError } from "../errors.ts";
+import { argumentError, checker } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { FLAT_KIND } from "../metadata/names.ts";
 import { hasDefaultReplicas, systemReplicas } from "../metadata/system-groups.ts";
@@ -24,16 +24,16 @@ import { joined, RenewedLog } from "./saved-log.ts";
 import { scanBackup, type BackupOptions, type BackupScan, type ScannedGroup } from "./scan.ts";
 import { SnapshotFile, type SavedGroup } from "./snapshot-file.ts";
 
-const RESTORE_NAMES: OptionNames<RestoreOptions> = {
-  clusterId: true,
-  nodeId: true,
-  members: true,
-  dataDir: true,
-  history: true,
-  longRevisions: true,
-  progress: true,
-  displayName: true,
-  queue: true,
+const RESTORE_RULES: OptionRules<RestoreOptions> = {
+  clusterId: ANY,
+  nodeId: ANY,
+  members: ANY,
+  dataDir: ANY,
+  history: ANY,
+  longRevisions: FLAG,
+  progress: ANY,
+  displayName: ANY,
+  queue: ANY,
 };
 
 /** Options of `restoreBackup`. Start the node with the same `clusterId`, `nodeId`, `members` and `dataDir`. */
@@ -74,7 +74,7 @@ export interface RestoredNode extends Omissions {
  * store outside the data directory. Rejects with DT_SERVER_BACKUP_FILE or DT_SERVER_ARGUMENT. No node can start on a partial result.
  */
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<RestoredNode> {
-  warnOfUnknown("restoreBackup", options, RESTORE_NAMES);
+  checker.checkOptions(options, RESTORE_RULES);
   const { clusterId, nodeId } = options;
   const members = options.members.toSorted((a, b) => a.nodeId - b.nodeId);
   const path = resolve(options.dataDir);

@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
-import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
+import { ANY, type OptionRules } from "@dt/codec/internal";
 import { RaftClient } from "@dt/raft";
 import { LevelFault } from "@dt/raft/internal";
 import { nodeFileSystem } from "@dt/raft-log-file";
 import type { ClientOptions } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
-import { argumentError, fileError, ServerError } from "../errors.ts";
+import { argumentError, fileError, ServerError, checker } from "../errors.ts";
 import { recordBackup } from "../health/last-backup.ts";
 import { requireQueue } from "../recovery/offline-kinds.ts";
 import { TimeLimit } from "../time-limit.ts";
@@ -20,18 +20,18 @@ import { SnapshotFile } from "./snapshot-file.ts";
 import { saveStopped } from "./stopped-cluster.ts";
 import type { WantedGroups } from "./wanted-groups.ts";
 
-const SAVE_NAMES: OptionNames<SaveOptions> = {
-  endpoints: true,
-  rpc: true,
-  timeoutMs: true,
-  dataDirs: true,
-  progress: true,
-  displayName: true,
-  queue: true,
-  without: true,
-  messages: true,
-  kinds: true,
-  offlineStore: true,
+const SAVE_RULES: OptionRules<SaveOptions> = {
+  endpoints: ANY,
+  rpc: ANY,
+  timeoutMs: ANY,
+  dataDirs: ANY,
+  progress: ANY,
+  displayName: ANY,
+  queue: ANY,
+  without: ANY,
+  messages: ANY,
+  kinds: ANY,
+  offlineStore: ANY,
 };
 
 const CONNECT_TIMEOUT_MS = 5000;
@@ -78,7 +78,7 @@ export interface SavedBackup extends Omissions {
  * snapshot instead of the entries after the newest one.
  */
 export async function saveBackup(file: string, options: SaveOptions): Promise<SavedBackup> {
-  warnOfUnknown("saveBackup", options, SAVE_NAMES);
+  checker.checkOptions(options, SAVE_RULES);
   const { endpoints = [], dataDirs = [], rpc = {}, timeoutMs = TIMEOUT_MS } = options;
   if ((endpoints.length === 0) === (dataDirs.length === 0)) {
     throw argumentError("pass either `endpoints` or `dataDirs`");

@@ -1,8 +1,9 @@
-import { warnOfUnknown } from "@dt/codec/internal";
+import { ANY } from "@dt/codec/internal";
 import { UNKNOWN_GROUP, type Omissions } from "./omissions.ts";
 import { groupsIn } from "./restored-groups.ts";
 import { scanBackup, type BackupOptions, type BackupScan } from "./scan.ts";
 import { SnapshotFile } from "./snapshot-file.ts";
+import { checker } from "../errors.ts";
 
 /** The result of `verifyBackup`. `time`, `index`, `keys`, `revision` and `bytes` describe the config group. */
 export interface VerifiedBackup extends Omissions {
@@ -34,7 +35,7 @@ export async function verifyBackup(
   file: string,
   options: BackupOptions = {},
 ): Promise<VerifiedBackup> {
-  warnOfUnknown("verifyBackup", options, { progress: true, displayName: true, queue: true });
+  checker.checkOptions(options, { progress: ANY, displayName: ANY, queue: ANY });
   await using saved = await SnapshotFile.open(file);
   return describe(await scanBackup(file, saved, options));
 }

@@ -12,7 +12,7 @@ import type {
 import type { ClusterSearch } from "@dt/raft/internal";
 import type { DataDirectory, FileLogOptions, FileSystem } from "@dt/raft-log-file";
 import type { AuthIdentity, ServerOptions } from "@dt/rpc";
-import { type OptionNames } from "@dt/codec/internal";
+import { ANY, FLAG, type OptionRules } from "@dt/codec/internal";
 import type { AclGuard } from "../acl/acl-guard.ts";
 import type { AdminPolicy } from "../acl/acl-service.ts";
 import type { DenialLog } from "../acl/denial-log.ts";
@@ -167,33 +167,33 @@ export interface RunningNode<S = undefined> extends OpenNode, AsyncDisposable {
   close(): Promise<void>;
 }
 
-export const NODE_NAMES: OptionNames<NodeOptions<never>> = {
-  clusterId: true,
-  nodeId: true,
-  members: true,
-  dataDir: true,
-  listen: true,
-  advertise: true,
-  seeds: true,
-  search: true,
-  kinds: true,
-  deleteMovedReplicas: true,
-  failoverBehindProxy: true,
-  group: true,
-  storage: true,
-  rpc: true,
-  compareEveryMs: true,
-  scrubBytesPerSecond: true,
-  auditRetentionMs: true,
-  ports: true,
-  advertised: true,
-  security: true,
-  insecure: true,
-  logger: true,
-  onFailed: true,
-  recovery: true,
-  beforeOpen: true,
-  setup: true,
-  zone: true,
-  machine: true,
+export const NODE_RULES: OptionRules<NodeOptions<never>> = {
+  clusterId: ANY,
+  nodeId: ANY,
+  members: ANY,
+  dataDir: ANY,
+  listen: ANY,
+  advertise: ANY,
+  seeds: ANY,
+  search: ANY,
+  kinds: ANY,
+  deleteMovedReplicas: FLAG,
+  failoverBehindProxy: FLAG,
+  group: ANY,
+  storage: ANY,
+  rpc: ANY,
+  compareEveryMs: ANY,
+  scrubBytesPerSecond: ANY,
+  auditRetentionMs: ANY,
+  ports: ANY,
+  advertised: ANY,
+  security: ANY,
+  insecure: FLAG,
+  logger: ANY,
+  onFailed: ANY,
+  recovery: ANY,
+  beforeOpen: ANY,
+  setup: ANY,
+  zone: ANY,
+  machine: ANY,
 };

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { ignore, warnOfUnknown, pickKnown } from "@dt/codec/internal";
+import { ignore, pickKnown, ANY } from "@dt/codec/internal";
 import { addKvCommands, KvStateMachine, onChange, type KvResult } from "@dt/kv";
 import { addDirectoryCommands } from "@dt/kv/internal";
 import {
@@ -34,7 +34,7 @@ import { addRevealCommand } from "../audit/reveal-command.ts";
 import { addBackupService } from "../backup/backup-service.ts";
 import { addDigestService } from "../consistency/digest-service.ts";
 import { ReplicaCheck } from "../consistency/replica-check.ts";
-import { startStep } from "../errors.ts";
+import { startStep, checker } from "../errors.ts";
 import { ExitCode } from "../exit-code.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import { GroupKinds } from "../groups/group-kinds.ts";
@@ -80,7 +80,7 @@ import {
   type OpenNode,
   type RunningNode,
   type StartingNode,
-  NODE_NAMES,
+  NODE_RULES,
 } from "./node-options.ts";
 import { checkAccess } from "./open-access.ts";
 import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
@@ -91,6 +91,8 @@ const REMEDIES = {
   auth: "pass security: serviceSecurity({ … })",
   tls: "pass security: serviceSecurity({ … })",
 };
+
+const DIRECTORY_RULES = { fileSystem: ANY, lock: ANY, journal: ANY };
 
 /** How long startup waits for the groups to open before the node listens. */
 const OPENING_MS = 5000;
@@ -116,10 +118,11 @@ export async function startNode<S = undefined>(
   options: NodeOptions<S>,
   deps: NodeDeps = {},
 ): Promise<RunningNode<S>> {
-  const directoryNames = { fileSystem: true, lock: true, journal: true } as const;
-  warnOfUnknown("startNode", deps, { ...directoryNames, raft: true });
-  warnOfUnknown("startNode", options, NODE_NAMES, REMEDIES);
-  const settings = await startStep(ExitCode.config, INVALID_OPTIONS, () => resolve(options));
+  const settings = await startStep(ExitCode.config, INVALID_OPTIONS, () => {
+    checker.checkOptions(deps, { ...DIRECTORY_RULES, raft: ANY });
+    checker.checkOptions(options, NODE_RULES, REMEDIES);
+    return resolve(options);
+  });
   const { clusterId, nodeId, dataDir, members, recovery } = options;
   const recoveryProblem = await startStep(
     ExitCode.dataDirectory,
@@ -130,7 +133,7 @@ export async function startNode<S = undefined>(
     settings.logger.error({ detail: recoveryProblem }, "cannot plan the staged recovery");
   }
   const directory = await startStep(ExitCode.dataDirectory, "cannot use the data directory", () =>
-    DataDirectory.open({ path: dataDir, clusterId, nodeId }, pickKnown(deps, directoryNames)),
+    DataDirectory.open({ path: dataDir, clusterId, nodeId }, pickKnown(deps, DIRECTORY_RULES)),
   );
   logRecoveredDamage(settings.logger, directory.recovered);
   let host: NodeHost | null = null;

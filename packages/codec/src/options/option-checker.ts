@@ -1,4 +1,10 @@
-import { checkFields, object, type Rules } from "./rules.ts";
+import { checkFields, object, type OptionRules, type Rule, type Rules } from "./rules.ts";
+
+/** What to use instead of an unknown option, by its name. */
+export type Remedies = Readonly<Record<string, string>>;
+
+/** Collects the problems of `errorIn`, which removes them again. */
+const found: string[] = [];
 
 /** Checks the options of one package against tables of rules, and reports all problems in one error. */
 export class OptionChecker {
@@ -27,6 +33,41 @@ export class OptionChecker {
     this.reject(problems);
   }
 
+  /** Like `check`, and an option without a rule is a problem too. */
+  checkOptions<Options extends object>(
+    options: Options | undefined,
+    rules: OptionRules<NoInfer<Options>>,
+    remedies?: Remedies,
+    problems: string[] = [],
+  ): void {
+    checkNames(options, rules, problems, "", remedies);
+    this.check(options, rules, problems);
+  }
+
+  /** Like `checkOptions`, for a call whose options are all optional. Returns the error or null, and allocates nothing for valid options. */
+  errorIn<Options extends object>(
+    options: Options | undefined,
+    rules: OptionRules<NoInfer<Options>>,
+    remedies?: Remedies,
+  ): Error | null {
+    if (typeof options !== "object") {
+      return null;
+    }
+    const from = found.length;
+    for (const name in options) {
+      const value = options[name];
+      if (value === undefined) {
+        continue;
+      }
+      if (Object.hasOwn(rules, name)) {
+        (rules[name] as Rule)(value, name, found);
+      } else if (isLiteral(options)) {
+        found.push(unknownOption(name, remedies));
+      }
+    }
+    return found.length === from ? null : this.#toError(found.splice(from));
+  }
+
   /** Returns the frozen result of `fill`. Throws if that finds a problem or `problems` is not empty. */
   resolve<T extends object>(
     input: unknown,
@@ -49,12 +90,14 @@ export class OptionChecker {
     rules: Rules,
     problems: string[],
     prefix: string = "",
+    remedies?: Remedies,
   ): T {
     const options = { ...defaults } as Record<string, unknown>;
     if (input === undefined || (input === null && !object(input, "options", problems))) {
       return options as T;
     }
-    checkNames(input as object, Object.keys(defaults), problems, prefix);
+    // These options are a configuration and never a context, so the fields of an instance count too.
+    checkNames({ ...(input as object) }, defaults, problems, prefix, remedies);
     for (const name of Object.keys(defaults)) {
       const value = (input as Readonly<Record<string, unknown>>)[name];
       const isGiven = value !== undefined && !(value === null && this.#nullIsDefault);
@@ -66,18 +109,48 @@ export class OptionChecker {
   }
 }
 
-/** Adds a problem for each name that is not known. */
+/**
+ * Adds a problem for each option that is not a key of `known`. An undefined field is not an option. Nor is
+ * the field of a class instance, such as a handler's context that is passed for its `signal`.
+ */
 export function checkNames(
-  input: object,
-  known: readonly string[],
+  input: unknown,
+  known: object,
   problems: string[],
   prefix: string = "",
+  remedies?: Remedies,
 ): void {
-  for (const name of Object.keys(input)) {
-    if (!known.includes(name)) {
-      problems.push(`${prefix}${name}: unknown option`);
+  if (typeof input !== "object" || input === null || !isLiteral(input)) {
+    return;
+  }
+  for (const name in input) {
+    if (!Object.hasOwn(known, name) && input[name as keyof object] !== undefined) {
+      problems.push(prefix + unknownOption(name, remedies));
     }
   }
+}
+
+function unknownOption(name: string, remedies: Remedies = {}): string {
+  return `${name}: unknown option${Object.hasOwn(remedies, name) ? `; ${remedies[name]}` : ""}`;
+}
+
+function isLiteral(options: object): boolean {
+  const prototype = Object.getPrototypeOf(options) as object | null;
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
+/** Drops the other fields of a larger object, before it is passed on as options. */
+export function pickKnown<Given extends object, Name extends PropertyKey>(
+  given: Given,
+  known: Readonly<Record<Name, Rule>>,
+): Pick<Given, Name & keyof Given> {
+  const picked: Partial<Given> = {};
+  for (const name in known) {
+    if (name in given) {
+      Reflect.set(picked, name, Reflect.get(given, name));
+    }
+  }
+  return picked as Given;
 }
 
 /** Drops the fields that are undefined, so that spreading the result does not override a value with undefined. */

@@ -4,6 +4,9 @@ export type Rule = (value: unknown, name: string, problems: string[]) => boolean
 /** The rule of each field of an object. */
 export type Rules = Readonly<Record<string, Rule>>;
 
+/** The rule of every option of a type, so that the table cannot drift from it. */
+export type OptionRules<Options> = Readonly<Record<keyof Options, Rule>>;
+
 /** Describes a value in a few words, without the contents of an object. */
 export function describeValue(value: unknown): string {
   if (typeof value === "string") {
@@ -70,6 +73,12 @@ export function optional(rule: Rule): Rule {
 export function nullable(rule: Rule): Rule {
   return (value, name, problems) => (value ?? null) === null || rule(value, name, problems);
 }
+
+/** The rule of an option whose value is checked where it is used. */
+export const ANY: Rule = () => true;
+
+/** The rule of an option that is on or off. Without it, "true" or 1 would silently mean off. */
+export const FLAG: Rule = nullable(boolean);
 
 /** An object with these fields, and possibly others. */
 export function shape(rules: Rules, kind: Rule = object): Rule {

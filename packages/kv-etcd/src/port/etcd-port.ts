@@ -11,7 +11,7 @@ import {
 } from "node:http2";
 import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
-import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
+import { ANY, type OptionRules } from "@dt/codec/internal";
 import { PortListener } from "@dt/rpc/internal";
 import type { EtcdHost } from "../etcd-host.ts";
 import { GrpcStatus } from "../protocol/etcd-error.ts";
@@ -19,13 +19,14 @@ import { EtcdStore } from "../services/store.ts";
 import { GRPC_TYPE, serveGrpc } from "./grpc.ts";
 import { serveJson } from "./gateway.ts";
 import { overHttp1, overHttp2, sendJson, type HttpExchange } from "./http-exchange.ts";
+import { checker } from "@dt/kv/internal";
 
-const ETCD_PORT_NAMES: OptionNames<EtcdPortOptions> = {
-  tls: true,
-  maxConnections: true,
-  refusal: true,
-  onError: true,
-  onProtocolError: true,
+const ETCD_PORT_RULES: OptionRules<EtcdPortOptions> = {
+  tls: ANY,
+  maxConnections: ANY,
+  refusal: ANY,
+  onError: ANY,
+  onProtocolError: ANY,
 };
 
 /** The reason for rejecting an HTTP request. */
@@ -71,7 +72,7 @@ export class EtcdPort extends PortListener {
   readonly #http2: Http2Server;
 
   constructor(host: EtcdHost, options: EtcdPortOptions = {}) {
-    warnOfUnknown("EtcdPort", options, ETCD_PORT_NAMES);
+    checker.checkOptions(options, ETCD_PORT_RULES);
     const { tls, maxConnections = 10_000, refusal = () => null, onError = () => {} } = options;
     super(tls && { ...tls, ALPNProtocols: PROTOCOLS }, maxConnections, (socket) =>
       this.#serve(socket),

@@ -1,4 +1,4 @@
-import { is, warnOfUnknown, pickKnown } from "@dt/codec/internal";
+import { is, pickKnown, FLAG, type OptionRules } from "@dt/codec/internal";
 import { RaftClient } from "@dt/raft";
 import type { Decode } from "@dt/rpc";
 import type { BatchGetResult } from "../command/read/batch-get.ts";
@@ -62,18 +62,17 @@ import { ClientWatches } from "./watch/client-watches.ts";
 import type { KvWatch } from "./watch/kv-watch.ts";
 import { badWatch, type WatchOptions } from "./watch/watch-options.ts";
 import {
-  COUNT_NAMES,
-  DELETE_NAMES,
-  KV_CALL_NAMES,
-  KV_CLIENT_NAMES,
-  LEASE_NAMES,
-  LIST_NAMES,
-  PUT_NAMES,
-  READ_NAMES,
-  REVISION_NAMES,
-  WATCH_NAMES,
+  COUNT_RULES,
+  DELETE_RULES,
+  KV_CALL_RULES,
+  LEASE_RULES,
+  LIST_RULES,
+  PUT_RULES,
+  READ_RULES,
+  REVISION_RULES,
+  WATCH_RULES,
   REMEDIES,
-} from "./option-names.ts";
+} from "./option-rules.ts";
 
 /** The result of a write with `previous: true`. */
 export interface Replaced<T> {
@@ -103,7 +102,6 @@ export class KvClient {
 
   /** Throws DT_KV_OPTIONS if the options are invalid. */
   constructor(channel: KvChannel, options: KvClientOptions) {
-    warnOfUnknown("KvClient", options, KV_CLIENT_NAMES);
     checkClient(channel, options);
     this.#rules = options.flat === true ? FLAT_KEYS : TREE_KEYS;
     this.#calls = new GroupCalls(channel, options);
@@ -141,7 +139,10 @@ export class KvClient {
     value: ValueInput,
     options?: PutOptions & Partial<PreviousOption>,
   ): Promise<number | Replaced<KvNode | null>> {
-    warnOfUnknown("KvClient.put", options, PUT_NAMES, REMEDIES);
+    const invalid = checker.errorIn(options, PUT_RULES, REMEDIES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     if (options?.previous === true) {
       const { lease, ifAbsent } = options;
       const operation = { op: "put", key, value, lease, ifAbsent, previous: true } as const;
@@ -156,7 +157,10 @@ export class KvClient {
 
   /** Reads a key. Resolves with null if it does not exist. */
   get(key: string, options?: RevisionOptions): Promise<KvNode | null> {
-    warnOfUnknown("KvClient.get", options, REVISION_NAMES);
+    const invalid = checker.errorIn(options, REVISION_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     if (needsRange(options) || this.#isFlat()) {
       return readRange(
         this.#calls,
@@ -171,7 +175,10 @@ export class KvClient {
 
   /** Reads a key from any replica's local state. Also returns the replica's applied index and the age of its data. */
   getStale(key: string, options?: KvCallOptions): Promise<StaleNode> {
-    warnOfUnknown("KvClient.getStale", options, KV_CALL_NAMES);
+    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     return this.#calls.call(
       badKey(key),
       KvCommand.get,
@@ -193,7 +200,10 @@ export class KvClient {
     key: string,
     options?: DeleteOptions & Partial<PreviousOption>,
   ): Promise<number | Replaced<readonly KvEntry[]>> {
-    warnOfUnknown("KvClient.delete", options, DELETE_NAMES, REMEDIES);
+    const invalid = checker.errorIn(options, DELETE_RULES, REMEDIES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     const isRecursive = options?.recursive === true;
     if (options?.previous === true) {
       const operation = { op: "delete", key, recursive: isRecursive, previous: true } as const;
@@ -215,7 +225,10 @@ export class KvClient {
 
   /** Creates a directory and its parents. Resolves with the revision of the write, or 0 if it already existed. */
   mkdir(key: string, options?: LeaseOption): Promise<number> {
-    warnOfUnknown("KvClient.mkdir", options, LEASE_NAMES);
+    const invalid = checker.errorIn(options, LEASE_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     if (options?.lease !== undefined) {
       return this.#write({ op: "mkdir", key, lease: options.lease }, options);
     }
@@ -237,7 +250,10 @@ export class KvClient {
     value: ValueInput,
     options?: KvCallOptions,
   ): Promise<CasResult> {
-    warnOfUnknown("KvClient.cas", options, KV_CALL_NAMES);
+    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     return this.#calls.call(
       badKey(key) ?? badExpectation(key, expected) ?? badValue(key, value),
       KvCommand.cas,
@@ -270,7 +286,10 @@ export class KvClient {
    * does not affect the others. The limits are 1024 transactions and 2 MiB.
    */
   batch(txns: readonly Txn[], options?: KvCallOptions): Promise<readonly BatchResult[]> {
-    warnOfUnknown("KvClient.txn or batch", options, KV_CALL_NAMES);
+    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     const encoded = makeTxns(txns, this.#rules);
     const [error, request] = "bytes" in encoded ? [null, encoded] : [encoded, NO_TXNS];
     return this.#calls.call(
@@ -292,7 +311,7 @@ export class KvClient {
     puts: readonly PutRequest[],
     options?: KvCallOptions,
   ): Promise<readonly BatchPutResult[]> {
-    warnOfUnknown("KvClient.batchPut", options, KV_CALL_NAMES);
+    checker.checkOptions(options, KV_CALL_RULES);
     const batch = checkPuts(puts);
     if (!("items" in batch)) {
       throw batch;
@@ -311,7 +330,7 @@ export class KvClient {
     keys: readonly string[],
     options?: ReadOptions,
   ): Promise<readonly BatchGetResult[]> {
-    warnOfUnknown("KvClient.batchGet", options, READ_NAMES);
+    checker.checkOptions(options, READ_RULES);
     const batch = checkKeys(keys);
     if (!("items" in batch)) {
       throw batch;
@@ -345,7 +364,10 @@ export class KvClient {
    * consistent view, pass the `revision` of the first page when reading the following pages.
    */
   list(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvEntry>> {
-    warnOfUnknown("KvClient.list", options, LIST_NAMES);
+    const invalid = checker.errorIn(options, LIST_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     return typeof range !== "object" && !needsRange(options)
       ? this.#list(listRequest(range, options, false, false), this.#calls.responses.list, options)
       : this.#page(rangeOf(range, options), options, "entries", this.#calls.responses.entries);
@@ -353,7 +375,10 @@ export class KvClient {
 
   /** Like `list`, but returns only keys and their kinds. */
   listKeys(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvKey>> {
-    warnOfUnknown("KvClient.listKeys", options, LIST_NAMES);
+    const invalid = checker.errorIn(options, LIST_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     return typeof range !== "object" && !needsRange(options)
       ? this.#list(
           listRequest(range, options, true, false),
@@ -365,7 +390,10 @@ export class KvClient {
 
   /** Counts the nodes in a range. The server scans the range, unless it is the direct children of one directory. */
   count(range: string | KeyRange, options?: CountOptions): Promise<CountResponse> {
-    warnOfUnknown("KvClient.count", options, COUNT_NAMES);
+    const invalid = checker.errorIn(options, COUNT_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     if (typeof range !== "object" && !needsRange(options)) {
       return this.#list(
         listRequest(range, options, false, true),
@@ -385,7 +413,10 @@ export class KvClient {
    * exceeds the current revision + 1. Not available for the cluster metadata.
    */
   compact(revision: number, options?: KvCallOptions): Promise<number> {
-    warnOfUnknown("KvClient.compact", options, KV_CALL_NAMES);
+    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     const isRevision = Number.isSafeInteger(revision) && revision >= 0;
     return this.#calls.call(
       isRevision
@@ -408,7 +439,10 @@ export class KvClient {
    * retains their changes until they are sent, unless a watch lags too far or `compact` passes it.
    */
   keepHistory(limits: Partial<HistoryLimits> = {}, options?: KvCallOptions): Promise<KeptHistory> {
-    warnOfUnknown("KvClient.keepHistory", options, KV_CALL_NAMES);
+    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     return this.#calls.call(
       badLimits(limits),
       KvCommand.keep,
@@ -426,7 +460,10 @@ export class KvClient {
    * with DT_KV_COMPACTED, which includes `oldestRevision`, if `from` has been compacted.
    */
   watch(key: string, options?: WatchOptions): Promise<KvWatch> {
-    warnOfUnknown("KvClient.watch", options, WATCH_NAMES);
+    const invalid = checker.errorIn(options, WATCH_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     const error = badWatch(key, options);
     if (error === null) {
       return this.#watches.begin(key, options);
@@ -451,7 +488,7 @@ export class KvClient {
   ): Promise<number> {
     const { results, revision } = await this.txn(
       { success: [operation] },
-      options && pickKnown(options, KV_CALL_NAMES),
+      options && pickKnown(options, KV_CALL_RULES),
     );
     return isDone(results[0]) ? revision : 0;
   }
@@ -464,7 +501,7 @@ export class KvClient {
   ): Promise<Replaced<T>> {
     const { results, revision } = await this.txn(
       { success: [operation] },
-      options && pickKnown(options, KV_CALL_NAMES),
+      options && pickKnown(options, KV_CALL_RULES),
     );
     const [result] = results;
     const previous = result !== undefined && "previous" in result ? result.previous : nothing;
@@ -499,7 +536,10 @@ export class KvClient {
   }
 }
 
-const RULES = {
+const RULES: OptionRules<KvClientOptions> = {
+  session: FLAG,
+  joinPuts: FLAG,
+  flat: FLAG,
   groupId: is.integer(0, Infinity),
   timeoutMs: is.optional(is.matching("a number above 0", (ms) => typeof ms === "number" && ms > 0)),
   tree: is.optional(is.oneOf("users", "directory")),
@@ -518,7 +558,7 @@ function checkClient(channel: KvChannel, options: KvClientOptions): void {
   if (tree === "directory" && session === true) {
     problems.push('session: not supported with tree "directory"');
   }
-  checker.check(options, RULES, problems);
+  checker.checkOptions(options, RULES, {}, problems);
 }
 
 const NO_TXNS: MadeTxns = { keys: [], bytes: Buffer.alloc(0) };

@@ -1,10 +1,10 @@
-import { isRecord, warnOfUnknown } from "@dt/codec/internal";
+import { isRecord, FLAG } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { malformed, rejection } from "../client/client-check.ts";
 import type { RevisionOptions } from "../client/client-options.ts";
 import type { KvNode } from "../command/node-record.ts";
 import type { TxnOperation } from "../command/txn/txn-request.ts";
-import { KvError } from "../errors.ts";
+import { KvError, checker } from "../errors.ts";
 import { rejectionWithCode } from "../rejection.ts";
 import {
   applyDraft,
@@ -202,7 +202,7 @@ export class Releases {
     proposal: PublishProposal | Assignment = {},
     options: { readonly reveal?: boolean | undefined } = {},
   ): Promise<Preview> {
-    warnOfUnknown("Releases.preview", options, { reveal: true });
+    checker.checkOptions(options, { reveal: FLAG });
     const { reveal = false } = options;
     const isNew = !("rules" in proposal);
     const assignment = besideRollout(

@@ -6,7 +6,7 @@ import { CONFIG_GROUP_ID } from "../client/connect.ts";
 import { KvClient } from "../client/kv-client.ts";
 import { checker } from "../errors.ts";
 import type { SettingsOptions } from "./settings-options.ts";
-import { Settings, SETTINGS_NAMES } from "./settings.ts";
+import { Settings, SETTINGS_RULES } from "./settings.ts";
 
 /** Options of `connectSettings`. */
 export interface ConnectSettingsOptions<T> extends SettingsOptions<T>, LoginOptions {
@@ -38,7 +38,7 @@ export async function connectSettings<T>(
   const resolved = checker.resolve(options, DEFAULTS, {}) as ConnectSettingsOptions<T>;
   // Here `timeoutMs` limits the wait at startup, not each call.
   return openWithClient(endpoints, { ...resolved, timeoutMs: undefined }, checker, async (raft) => {
-    const settings = new ConnectedSettings(raft, pickKnown(resolved, SETTINGS_NAMES));
+    const settings = new ConnectedSettings(raft, pickKnown(resolved, SETTINGS_RULES));
     await settings.start();
     return settings;
   });

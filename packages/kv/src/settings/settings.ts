@@ -6,8 +6,9 @@ import {
   is,
   isError,
   isStandardSchema,
-  warnOfUnknown,
-  type OptionNames,
+  ANY,
+  FLAG,
+  type OptionRules,
 } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { checker, KvError } from "../errors.ts";
@@ -27,17 +28,6 @@ import {
 } from "./settings-loader.ts";
 import type { SettingsOptions } from "./settings-options.ts";
 
-export const SETTINGS_NAMES: OptionNames<SettingsOptions<never>> = {
-  schema: true,
-  namespace: true,
-  releases: true,
-  instance: true,
-  file: true,
-  timeoutMs: true,
-  staleMs: true,
-  onProblem: true,
-};
-
 /** The maximum delay of a timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 const TIMEOUT_MS = 5000;
@@ -46,7 +36,12 @@ const KEEPING = "keeping the current settings";
 /** How long `leave` waits for the cluster. */
 const LEAVE_MS = 1000;
 const MAX_RETRY_MS = 300_000;
-const RULES = {
+export const SETTINGS_RULES: OptionRules<SettingsOptions<never>> = {
+  releases: FLAG,
+  instance: ANY,
+  file: ANY,
+  timeoutMs: ANY,
+  onProblem: ANY,
   schema: is.matching("a Standard Schema, such as a zod schema", isStandardSchema),
   namespace: is.matching("a string or an array of strings", (names: unknown) =>
     [names].flat().every((name) => typeof name === "string"),
@@ -123,8 +118,7 @@ export class Settings<T> {
 
   /** `loader` is for `dt config`, and can change in any release. */
   constructor(kv: KvClient, options: SettingsOptions<T>, loader?: SettingsLoader<T>) {
-    warnOfUnknown("Settings", options, SETTINGS_NAMES);
-    checker.check(options, RULES);
+    checker.checkOptions(options, SETTINGS_RULES);
     const { file, namespace, releases = false } = options;
     const namespaces = typeof namespace === "string" ? [namespace] : namespace;
     const events = { onState: this.#onState, onAway: this.#onUnavailable };

@@ -1,15 +1,16 @@
 import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
-import { asError, warnOfUnknown, type OptionNames } from "@dt/codec/internal";
+import { asError, ANY, type OptionRules } from "@dt/codec/internal";
 import { PortListener } from "@dt/rpc/internal";
 import type { KafkaHost } from "../kafka-host.ts";
 import { KafkaConnection } from "./kafka-connection.ts";
+import { checker } from "@dt/mq/internal";
 
-const KAFKA_PORT_NAMES: OptionNames<KafkaPortOptions> = {
-  tls: true,
-  maxConnections: true,
-  maxRequestBytes: true,
-  onError: true,
+const KAFKA_PORT_RULES: OptionRules<KafkaPortOptions> = {
+  tls: ANY,
+  maxConnections: ANY,
+  maxRequestBytes: ANY,
+  onError: ANY,
 };
 
 /** Options of the `KafkaPort` constructor. */
@@ -31,7 +32,7 @@ export class KafkaPort extends PortListener {
   readonly #onError: (error: Error, address: string) => void;
 
   constructor(host: KafkaHost, options: KafkaPortOptions = {}) {
-    warnOfUnknown("KafkaPort", options, KAFKA_PORT_NAMES);
+    checker.checkOptions(options, KAFKA_PORT_RULES);
     const { tls, maxConnections = 10_000, maxRequestBytes = 32 << 20, onError } = options;
     super(tls, maxConnections, (socket) => void this.#serve(socket));
     this.#host = host;

@@ -1,4 +1,4 @@
-import { is, type Rule, type Rules } from "@dt/codec/internal";
+import { is, type Remedies, type Rule, type Rules } from "@dt/codec/internal";
 import type { SeekTarget } from "../command/find.ts";
 import { checker } from "../errors.ts";
 
@@ -29,9 +29,6 @@ const ARGUMENTS = {
   handler: is.func,
 };
 
-/** What to use instead of an unknown option, by its name. */
-export type Remedies = Readonly<Record<string, string>>;
-
 /** Applies the defaults. Throws DT_MQ_OPTIONS with every problem of the options and of the other arguments. */
 export function resolveOptions<T extends object>(
   input: unknown,
@@ -50,13 +47,9 @@ export function resolveOptions<T extends object>(
     defaults,
     rules,
     problems,
+    "",
+    remedies,
   );
-  for (const name in remedies) {
-    const at = problems.indexOf(`${name}: unknown option`);
-    if (at >= 0) {
-      problems[at] += `; ${remedies[name]}`;
-    }
-  }
   checker.reject(problems);
   return options;
 }

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { backoffMs, is, messageOf } from "@dt/codec/internal";
+import { backoffMs, is, messageOf, type Remedies } from "@dt/codec/internal";
 import { checker, MqError } from "../errors.ts";
 import { Occurrence } from "../schedule/occurrence.ts";
 import { isAhead, rewind, startAt, Timetable, type Progress } from "../schedule/timetable.ts";
 import type { MqChannel } from "./channel.ts";
-import { NAME, resolveOptions, type Remedies } from "./check-options.ts";
+import { NAME, resolveOptions } from "./check-options.ts";
 import { copyMessage, type Message, type MessageInput } from "./producer/message.ts";
 import {
   SCHEDULED_DEFAULTS,

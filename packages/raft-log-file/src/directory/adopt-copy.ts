@@ -1,6 +1,6 @@
-import { warnOfUnknown } from "@dt/codec/internal";
+import { ANY } from "@dt/codec/internal";
 import type { FileSystem } from "../fs/file-system.ts";
-import { LogError } from "../log-error.ts";
+import { LogError, checker } from "../log-error.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 import type { DataDirectoryDeps } from "./data-directory.ts";
 import { DirectoryLock } from "./directory-lock.ts";
@@ -31,7 +31,7 @@ export async function adoptCopy(
     lock: (path) => DirectoryLock.acquire(path),
   },
 ): Promise<void> {
-  warnOfUnknown("adoptCopy", deps, { fileSystem: true, lock: true });
+  checker.checkOptions(deps, { fileSystem: ANY, lock: ANY });
   await requireStored(dataDirectory, deps.fileSystem);
   const lock = await deps.lock(dataDirectory);
   try {

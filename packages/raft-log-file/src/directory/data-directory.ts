@@ -1,11 +1,5 @@
 import { dirname, join, resolve } from "node:path";
-import {
-  definedFields,
-  is,
-  errorCodeOf,
-  warnOfUnknown,
-  type OptionNames,
-} from "@dt/codec/internal";
+import { definedFields, is, errorCodeOf, ANY, type OptionRules } from "@dt/codec/internal";
 import { migrateBundles } from "../bundles/migrate-bundles.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { DirectoryLog } from "./directory-log.ts";
@@ -36,13 +30,6 @@ import { FileSnapshotStore } from "../snapshot/file-snapshot-store.ts";
 import type { SnapshotStoreOptions } from "../snapshot/snapshot-options.ts";
 import { type JournalReport, replayJournal } from "../journal/replay-journal.ts";
 import { SharedJournal, type SharedJournalOptions } from "../journal/shared-journal.ts";
-
-const DATA_DIRECTORY_NAMES: OptionNames<DataDirectoryOptions> = {
-  path: true,
-  clusterId: true,
-  nodeId: true,
-  historyId: true,
-};
 
 /** The location and owner of a data directory. */
 export interface DataDirectoryOptions {
@@ -121,9 +108,8 @@ export class DataDirectory {
     options: DataDirectoryOptions,
     deps: Partial<DataDirectoryDeps> = {},
   ): Promise<DataDirectory> {
-    warnOfUnknown("DataDirectory.open", deps, { fileSystem: true, lock: true, journal: true });
-    warnOfUnknown("DataDirectory.open", options, DATA_DIRECTORY_NAMES);
-    checker.check(options, RULES);
+    checker.checkOptions(deps, { fileSystem: ANY, lock: ANY, journal: ANY });
+    checker.checkOptions(options, RULES);
     const { clusterId, nodeId, historyId = null } = options;
     const {
       fileSystem,
@@ -330,7 +316,7 @@ async function requireNoData(fileSystem: FileSystem, path: string): Promise<void
   }
 }
 
-const RULES = {
+const RULES: OptionRules<DataDirectoryOptions> = {
   path: is.matching("a path", (path) => path !== ""),
   clusterId: is.matching(
     `a string of up to ${MAX_CLUSTER_ID_BYTES} bytes`,

@@ -1,8 +1,8 @@
-import { warnOfUnknown, type OptionNames } from "@dt/codec/internal";
+import { ANY, FLAG, type OptionRules } from "@dt/codec/internal";
 import type { RpcError } from "@dt/rpc";
 import type { Member, MemberTarget } from "../core/membership/config-request.ts";
 import type { NodeId } from "../core/message.ts";
-import { RaftError } from "../errors.ts";
+import { RaftError, checker } from "../errors.ts";
 import type { GroupStatus } from "../gen/raft.ts";
 import {
   decodeAdminReply,
@@ -14,18 +14,18 @@ import {
 import { ADMIN_COMMAND } from "../transport/wire/commands.ts";
 import type { RaftClient } from "./raft-client.ts";
 
-const ADMIN_CALL_NAMES: OptionNames<AdminCallOptions> = { timeoutMs: true };
-const PREPARED_CHANGE_NAMES: OptionNames<PreparedChange> = {
-  oldVoters: true,
-  oldObservers: true,
-  next: true,
-  force: true,
+const ADMIN_CALL_RULES: OptionRules<AdminCallOptions> = { timeoutMs: ANY };
+const PREPARED_CHANGE_RULES: OptionRules<PreparedChange> = {
+  oldVoters: ANY,
+  oldObservers: ANY,
+  next: ANY,
+  force: FLAG,
 };
-const CHANGE_MEMBERS_NAMES: OptionNames<ChangeMembersOptions> = {
-  force: true,
-  mayReturn: true,
-  only: true,
-  timeoutMs: true,
+const CHANGE_MEMBERS_RULES: OptionRules<ChangeMembersOptions> = {
+  force: FLAG,
+  mayReturn: FLAG,
+  only: ANY,
+  timeoutMs: ANY,
 };
 
 /** Options for a `RaftAdmin` call. */
@@ -77,7 +77,7 @@ export class RaftAdmin {
 
   /** Returns the leader's view of the group, including the members and their replication progress. */
   async status(options?: AdminCallOptions): Promise<GroupStatus> {
-    warnOfUnknown("RaftAdmin.status", options, ADMIN_CALL_NAMES);
+    checker.checkOptions(options, ADMIN_CALL_RULES);
     const { status } = await this.#call({ ...NOTHING, look: {} }, options?.timeoutMs);
     if (status === undefined) {
       throw new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: ADMIN_COMMAND });
@@ -92,7 +92,7 @@ export class RaftAdmin {
    * it of the removal.
    */
   async changeMembers(target: MemberTarget, options: ChangeMembersOptions = {}): Promise<void> {
-    warnOfUnknown("RaftAdmin.changeMembers", options, CHANGE_MEMBERS_NAMES);
+    checker.checkOptions(options, CHANGE_MEMBERS_RULES);
     const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     const responseMs = Math.min(timeoutMs * RESPONSE_PART, MAX_RESPONSE_MS);
     const endMs = performance.now() + timeoutMs - responseMs;
@@ -117,8 +117,8 @@ export class RaftAdmin {
    * configuration that `changeMembers` started. All three steps are idempotent.
    */
   async prepareConfigChange(change: PreparedChange, options?: AdminCallOptions): Promise<number> {
-    warnOfUnknown("RaftAdmin.prepareConfigChange", options, ADMIN_CALL_NAMES);
-    warnOfUnknown("RaftAdmin.prepareConfigChange", change, PREPARED_CHANGE_NAMES);
+    checker.checkOptions(options, ADMIN_CALL_RULES);
+    checker.checkOptions(change, PREPARED_CHANGE_RULES);
     const prepare = {
       oldVoters: [...change.oldVoters],
       oldObservers: [...change.oldObservers],
@@ -130,14 +130,14 @@ export class RaftAdmin {
 
   /** Leaves the joint configuration at `prepareIndex` and adopts the new members. */
   async commitConfigChange(prepareIndex: number, options?: AdminCallOptions): Promise<number> {
-    warnOfUnknown("RaftAdmin.commitConfigChange", options, ADMIN_CALL_NAMES);
+    checker.checkOptions(options, ADMIN_CALL_RULES);
     const commit = { prepareIndex };
     return (await this.#call({ ...NOTHING, commit }, options?.timeoutMs)).index;
   }
 
   /** Leaves the joint configuration at `prepareIndex` and reverts to the old members. */
   async abortConfigChange(prepareIndex: number, options?: AdminCallOptions): Promise<number> {
-    warnOfUnknown("RaftAdmin.abortConfigChange", options, ADMIN_CALL_NAMES);
+    checker.checkOptions(options, ADMIN_CALL_RULES);
     const abort = { prepareIndex };
     return (await this.#call({ ...NOTHING, abort }, options?.timeoutMs)).index;
   }
@@ -147,7 +147,7 @@ export class RaftAdmin {
    * if `to` already leads.
    */
   async transferLeadership(to: NodeId = 0, options?: AdminCallOptions): Promise<NodeId> {
-    warnOfUnknown("RaftAdmin.transferLeadership", options, ADMIN_CALL_NAMES);
+    checker.checkOptions(options, ADMIN_CALL_RULES);
     // Without a target, a retry would take leadership away from the new leader.
     const request = { ...NOTHING, transfer: { to } };
     return (await this.#call(request, options?.timeoutMs, to !== 0)).leaderId;

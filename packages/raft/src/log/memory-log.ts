@@ -1,4 +1,4 @@
-import { CodedError, bisect, warnOfUnknown } from "@dt/codec/internal";
+import { CodedError, bisect, ANY } from "@dt/codec/internal";
 import {
   FIRST_INCARNATION,
   laterEnd,
@@ -12,6 +12,7 @@ import { type EntryBatch, recordOffset, sliceBatch } from "../entry/entry-batch.
 import { recordLength, recordTimestamp, storedBytes } from "../entry/record.ts";
 import { configsOf } from "./batch-configs.ts";
 import { COMPACTED_CODE, type LogState, type RaftLog, type TermRun } from "./raft-log.ts";
+import { checker } from "../errors.ts";
 
 /** The error codes of `MemoryLog`. Every `RaftLog` uses the same codes. */
 export type MemoryLogCode =
@@ -58,7 +59,7 @@ export class MemoryLog implements RaftLog {
   #isOpen = false;
 
   constructor(options: MemoryLogOptions = {}) {
-    warnOfUnknown("MemoryLog", options, { defer: true });
+    checker.checkOptions(options, { defer: ANY });
     this.#defer = options.defer ?? queueMicrotask;
   }
 

@@ -10,7 +10,7 @@ import {
   unary,
 } from "@dt/rpc";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { createGroupClient, createStateMachine, MemoryLog, RaftClient } from "../../src/index.ts";
 import { simulateStateMachine } from "../../testing/index.ts";
 import { startServers, Sum } from "./server.kit.ts";
@@ -173,26 +173,6 @@ test("an idempotent call is retried although another write has overlapped it", a
   const { stock, machines, steps, transfer } = await start();
   steps.beforeWrite = () => outsideHandlers(() => machines[0]!.write(2)).then(transfer);
   expect(await stock.add(0, { idempotent: true })).toBe(2);
-});
-
-test("warns of an apply that returns its new state", async () => {
-  using warn = vi.spyOn(process, "emitWarning");
-  const { servers } = await startServers(1);
-  const applies = [
-    (state: { n: number }) => ({ n: state.n++ }),
-    (state: { n: number }) => ({ n: state.n + 1 }),
-  ];
-  for (const [at, apply] of applies.entries()) {
-    const stateMachine = createStateMachine({ state: { n: 0 }, apply });
-    const group = await servers[0]!.addGroup({
-      groupId: at + 1,
-      stateMachine,
-      log: new MemoryLog(),
-    });
-    await group.waitForLeader();
-    await stateMachine.write(null);
-    expect(warn.mock.calls.filter(([text]) => String(text).includes("in place"))).toHaveLength(at);
-  }
 });
 
 test("a handler's own rejection of a retry does not hide the first attempt", async () => {

@@ -1,5 +1,5 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
-import { is, warnOfUnknown } from "@dt/codec/internal";
+import { is, ANY } from "@dt/codec/internal";
 import { AuthFailure, type ClientCredentials, type ClientExchange } from "./mechanism.ts";
 import { checker } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
@@ -41,7 +41,7 @@ export function scramCredentials(
   password: string,
   options: ScramCredentialsOptions = {},
 ): ClientCredentials {
-  warnOfUnknown("scramCredentials", options, { random: true });
+  checker.checkOptions(options, { random: ANY });
   checker.check({ user, password }, { user: is.string, password: is.string });
   const name = saslPrep(user);
   const prepared = saslPrep(password);

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { is, warnOfUnknown } from "@dt/codec/internal";
+import { is, ANY } from "@dt/codec/internal";
 import { checker } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import { KEY_BYTES, clientKeyOf, saltPassword, serverKeyOf, storedKeyOf } from "./scram-keys.ts";
@@ -39,7 +39,7 @@ export async function makeScramSecret(
   password: string,
   options: ScramSecretOptions = {},
 ): Promise<string> {
-  warnOfUnknown("makeScramSecret", options, { iterations: true, salt: true });
+  checker.checkOptions(options, { iterations: ANY, salt: ANY });
   checker.check({ password }, { password: is.string });
   const { iterations = DEFAULT_ITERATIONS, salt = randomBytes(SALT_BYTES) } = options;
   const prepared = saslPrep(password);

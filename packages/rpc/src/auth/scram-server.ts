@@ -1,7 +1,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import { is } from "@dt/codec/internal";
+import { is, ANY } from "@dt/codec/internal";
 import { isPromise } from "../util/is-promise.ts";
-import { ANY, checker, openOptions } from "../util/option-check.ts";
+import { checker, optionsOf } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import { KEY_BYTES, sign, storedKeyOf, xor } from "./scram-keys.ts";
 import {
@@ -40,7 +40,7 @@ export interface ScramAuthOptions {
  * and the messages cannot be replayed. An unknown user takes as long to reject as a wrong password.
  */
 export function scramAuth(users: ScramUsers, options: ScramAuthOptions = {}): ServerMechanism {
-  const known = openOptions({ decoyKey: ANY, decoyIterations: ANY, random: ANY });
+  const known = optionsOf({ decoyKey: ANY, decoyIterations: ANY, random: ANY });
   checker.check({ users, options }, { users: is.func, options: known });
   const decoys = new Decoys(
     options.decoyKey ?? randomBytes(KEY_BYTES),

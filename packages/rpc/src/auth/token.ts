@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { is, warnOfUnknown } from "@dt/codec/internal";
+import { is, FLAG } from "@dt/codec/internal";
 import { checker } from "../util/option-check.ts";
 import type {
   ClientCredentials,
@@ -66,7 +66,7 @@ export function tokenCredentials(
   token: string,
   options: TokenCredentialsOptions = {},
 ): ClientCredentials {
-  warnOfUnknown("tokenCredentials", options, { allowPlaintext: true });
+  checker.checkOptions(options, { allowPlaintext: FLAG });
   checker.check({ token }, { token: is.string });
   const bytes = Buffer.from(token);
   if (bytes.length === 0) {

@@ -1,6 +1,6 @@
 import { is } from "@dt/codec/internal";
 import { forgetAbort, listenForAbort } from "../util/abort-listeners.ts";
-import { ANY, checker, openOptions } from "../util/option-check.ts";
+import { checker } from "../util/option-check.ts";
 import { RpcError } from "../errors.ts";
 
 /** Options of `connect` on a client or pool. */
@@ -28,7 +28,7 @@ export function connectOptions(options: ConnectOptions): ConnectOptions {
     timeoutMs: is.nullable(TIMEOUT),
     signal: is.nullable(is.shape({ aborted: is.boolean })),
   };
-  checker.check({ options }, { options: openOptions(rules, "", ANY) });
+  checker.checkOptions(options, rules);
   return options;
 }
 

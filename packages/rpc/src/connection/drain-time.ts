@@ -1,5 +1,5 @@
-import { is } from "@dt/codec/internal";
-import { ANY, checker, MAX_MS, openOptions } from "../util/option-check.ts";
+import { is, ANY } from "@dt/codec/internal";
+import { checker, MAX_MS } from "../util/option-check.ts";
 
 /** Limits `drainMs` to 24 days. Throws a RangeError for NaN. */
 export function drainTime(drainMs: number): number {
@@ -18,6 +18,6 @@ export function drainTimeOf(options: { readonly drainMs?: number }): number {
   if (typeof options !== "object" || options === null) {
     return 0;
   }
-  checker.check({ options }, { options: openOptions({ drainMs: ANY }, "", ANY) });
+  checker.checkOptions(options, { drainMs: ANY });
   return drainTime(options.drainMs ?? 0);
 }

@@ -1,6 +1,6 @@
 import { is } from "@dt/codec/internal";
 import { LOGGER } from "../util/check-deps.ts";
-import { checker, openOptions } from "../util/option-check.ts";
+import { checker, optionsOf } from "../util/option-check.ts";
 import { Status, statusName } from "../wire/status.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { CallContext } from "./call-context.ts";
@@ -20,7 +20,7 @@ const SLOW_MS = 1000;
  * errors are warnings, and all others are logged at the debug level.
  */
 export function logging(logger: Logger, options: LoggingOptions = {}): Interceptor {
-  const known = openOptions({ slowMs: is.nullable(is.number) });
+  const known = optionsOf({ slowMs: is.nullable(is.number) });
   checker.check({ logger, options }, { logger: LOGGER, options: known });
   const slowMs = options.slowMs ?? SLOW_MS;
   const log: Partial<Logger> = logger;

@@ -1,5 +1,5 @@
-import { is, type OptionNames, warnOfUnknown } from "@dt/codec/internal";
-import { checker, checkSpelling } from "../util/option-check.ts";
+import { ANY, FLAG, is, isRecord, type OptionRules, type Rules } from "@dt/codec/internal";
+import { checker } from "../util/option-check.ts";
 import type { CallParent } from "./call-parent.ts";
 import type { Metadata } from "../wire/metadata.ts";
 
@@ -25,44 +25,45 @@ export interface MethodCallOptions {
   readonly waitForConnection?: boolean;
   /**
    * Strings for the handler and the server's interceptors, of up to 8 KiB as JSON. They are not logged, and a `parent` does not pass
-   * them on. A peer that does not support them fails the call with DT_RPC_NO_METADATA. With any other type of value, the call has no
-   * metadata, and causes a warning. Default: none.
+   * them on. A peer that does not support them fails the call with DT_RPC_NO_METADATA. Any other type of value fails it
+   * with DT_RPC_OPTIONS. Default: none.
    */
   readonly metadata?: Metadata | undefined;
 }
 
 export const NO_OPTIONS: MethodCallOptions = Object.freeze({});
 
-const CALL_OPTIONS = ["timeoutMs", "signal", "parent", "waitForConnection"];
-
-const CALL_NAMES: OptionNames<MethodCallOptions> = {
-  timeoutMs: true,
-  signal: true,
-  parent: true,
-  waitForConnection: true,
-  metadata: true,
+const CALL_RULES: OptionRules<MethodCallOptions> = {
+  timeoutMs: is.nullable(is.number),
+  signal: is.nullable(
+    (signal, name, problems) =>
+      is.object(signal, name, problems) &&
+      is.boolean((signal as AbortSignal).aborted, "signal.aborted", problems),
+  ),
+  parent: is.nullable(
+    (parent, name, problems) =>
+      is.object(parent, name, problems) &&
+      is.number((parent as CallParent).deadlineMs, "parent.deadlineMs", problems),
+  ),
+  waitForConnection: FLAG,
+  metadata: ANY,
 };
-const REQUEST_NAMES = { ...CALL_NAMES, groupId: true };
+export const REQUEST_RULES: typeof CALL_RULES & Rules = { ...CALL_RULES, groupId: ANY };
 const REMEDIES = { headers: "use metadata", groupId: "pass it to createClient" };
 
-/** Throws DT_RPC_OPTIONS with every problem. An unrelated property causes only a warning. */
-export function checkCallOptions(options: MethodCallOptions, known: readonly string[] = []): void {
+/** Throws DT_RPC_OPTIONS with every problem. */
+export function checkCallOptions(
+  options: MethodCallOptions,
+  rules: typeof CALL_RULES = CALL_RULES,
+): void {
   if (options === NO_OPTIONS) {
     return;
   }
-  const problems: string[] = [];
-  if (is.object(options, "call options", problems)) {
-    checkSpelling(options, [...CALL_OPTIONS, ...known], problems);
-    const { timeoutMs, signal, parent } = options;
-    is.number(timeoutMs ?? 0, "timeoutMs", problems);
-    is.boolean(options.waitForConnection ?? false, "waitForConnection", problems);
-    if ((signal ?? null) !== null && is.object(signal, "signal", problems)) {
-      is.boolean(signal?.aborted, "signal.aborted", problems);
-    }
-    if ((parent ?? null) !== null && is.object(parent, "parent", problems)) {
-      is.number(parent?.deadlineMs, "parent.deadlineMs", problems);
-    }
+  if (!isRecord(options)) {
+    checker.check({ "call options": options }, { "call options": is.object });
   }
-  checker.reject(problems);
-  warnOfUnknown("a call", options, known.length > 0 ? REQUEST_NAMES : CALL_NAMES, REMEDIES);
+  const error = checker.errorIn<MethodCallOptions>(options, rules, REMEDIES);
+  if (error !== null) {
+    throw error;
+  }
 }

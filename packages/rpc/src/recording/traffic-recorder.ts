@@ -1,7 +1,7 @@
 // Hot path while recording: per request and response. No closures, no promises per message.
 import { open, type FileHandle } from "node:fs/promises";
 import { ByteWriter } from "@dt/codec";
-import { utf8Length, is, isError, warnOfUnknown } from "@dt/codec/internal";
+import { utf8Length, is, isError, ANY, FLAG } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { Kind, remainingMicros } from "../wire/frame.ts";
 import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame.ts";
@@ -84,7 +84,7 @@ export class TrafficRecorder implements RequestInterceptor {
   }
 
   constructor(sink: RecordingSink, options: TrafficRecorderOptions = {}) {
-    warnOfUnknown("TrafficRecorder", options, { maxBufferBytes: true, recordMetadata: true });
+    checker.checkOptions(options, { maxBufferBytes: ANY, recordMetadata: FLAG });
     const maxBufferBytes = options.maxBufferBytes ?? MAX_BUFFER_BYTES;
     const writable = is.shape({ write: is.func, close: is.func });
     checker.check(

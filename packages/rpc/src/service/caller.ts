@@ -1,4 +1,4 @@
-import { checkCallOptions } from "../outgoing/call-options.ts";
+import { checkCallOptions, REQUEST_RULES } from "../outgoing/call-options.ts";
 import { argumentError } from "../outgoing/call-arguments.ts";
 import { RAW } from "./typed-message.ts";
 import { callUnary } from "./unary-call.ts";
@@ -60,7 +60,7 @@ export abstract class Caller {
     if (!(bytes instanceof Uint8Array)) {
       throw argumentError("body", body, "Uint8Array or string", "command, body, options");
     }
-    checkCallOptions(options, ["groupId"]);
+    checkCallOptions(options, REQUEST_RULES);
     const method = {
       name: null,
       command,

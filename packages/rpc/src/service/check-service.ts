@@ -1,5 +1,5 @@
-import { is, type Rule } from "@dt/codec/internal";
-import { ANY, checker, openOptions } from "../util/option-check.ts";
+import { is, type Rule, ANY } from "@dt/codec/internal";
+import { checker, optionsOf } from "../util/option-check.ts";
 
 const CODEC = is.shape({ encode: is.func, decode: is.func }, is.objectOrClass);
 const METHOD = is.shape({ requestType: CODEC, responseType: CODEC });
@@ -15,7 +15,7 @@ const ADD_SERVICE = {
   table: is.shape({ on: is.func }),
   definition: DEFINITION,
   implementation: is.objectOrClass,
-  options: openOptions({ commands: ANY }, "options."),
+  options: optionsOf({ commands: ANY }, "options."),
 };
 
 const CLIENT_OPTIONS = {
@@ -32,7 +32,7 @@ const CREATE_CLIENT = {
     "a client, a pool or a connection",
     (value: object) => is.object(value, "", []) && ("connection" in value || "streams" in value),
   ),
-  options: openOptions(CLIENT_OPTIONS, "options."),
+  options: optionsOf(CLIENT_OPTIONS, "options."),
 };
 
 /** Throws DT_RPC_OPTIONS if the arguments of `addService` are invalid or in the wrong order. */

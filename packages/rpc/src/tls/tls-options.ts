@@ -129,7 +129,7 @@ function secureContext(tls: TlsMaterial, problems: string[]): SecureContext | nu
 }
 
 export function serverContext(tls: ServerTls, problems: string[]): SecureContext | null {
-  checkNames(tls, [...MATERIAL_KEYS, "clientCertificate"], problems, "tls.");
+  checkNames({ ...tls }, namesWith("clientCertificate"), problems, "tls.");
   const { clientCertificate = "ignore", cert, ca } = tls;
   if (cert === undefined) {
     problems.push("tls.cert: a server needs a certificate");
@@ -142,7 +142,7 @@ export function serverContext(tls: ServerTls, problems: string[]): SecureContext
 }
 
 export function clientContext(tls: ClientTls, problems: string[]): SecureContext | null {
-  checkNames(tls, [...MATERIAL_KEYS, "serverName"], problems, "tls.");
+  checkNames({ ...tls }, namesWith("serverName"), problems, "tls.");
   return secureContext(tls, problems);
 }
 
@@ -178,4 +178,8 @@ function problemOf(name: "ca" | "cert" | "key", pem: unknown): string | null {
   } catch (error) {
     return error instanceof RangeError ? error.message : String(error);
   }
+}
+
+function namesWith(own: string): object {
+  return Object.fromEntries([...MATERIAL_KEYS, own].map((name) => [name, true]));
 }

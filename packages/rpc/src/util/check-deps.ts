@@ -1,5 +1,5 @@
-import { is, type Rule, type Rules, warnOnce } from "@dt/codec/internal";
-import { ANY, CALLBACK, checker, openOptions } from "./option-check.ts";
+import { checkNames, is, type Rule, type Rules, ANY } from "@dt/codec/internal";
+import { CALLBACK, checker, optionsOf } from "./option-check.ts";
 import { RpcMetrics } from "../interceptor/metrics.ts";
 
 const HOOKS = callbacks(
@@ -23,24 +23,27 @@ export const LOGGER: Rule = is.shape(LEVELS, (value, name, problems) => {
   return isObject;
 });
 
+/** An interceptor may keep its state in fields of its own. Any other function in a literal is a misspelled hook. */
 const INTERCEPTOR: Rule = (value, name, problems) => {
-  if (!openOptions(HOOKS, `${name}.`, is.objectOrClass, true)(value, name, problems)) {
+  if (!is.shape(HOOKS, is.objectOrClass)(value, name, problems)) {
     return false;
   }
+  const count = problems.length;
   const has = (hook: string): boolean => Boolean(Reflect.get(value as object, hook));
-  if (typeof value === "function" && !Object.keys(HOOKS).some(has)) {
-    warnOnce(`${name} is ignored; pass an object such as { onRequest }`, "OptionWarning");
+  if (!Object.keys(HOOKS).some(has)) {
+    problems.push(`${name}: has no hook; pass an object such as { onRequest }`);
   } else if (
     has("onRequest") &&
     (has("onArrival") || has("onAnswer")) &&
     !(value instanceof RpcMetrics)
   ) {
-    warnOnce(
-      `${name}.onRequest is ignored beside onArrival or onAnswer; use two interceptors`,
-      "OptionWarning",
+    problems.push(
+      `${name}.onRequest: cannot be combined with onArrival or onAnswer; use two interceptors`,
     );
   }
-  return true;
+  const state = Object.entries(value as object).filter(([, field]) => typeof field !== "function");
+  checkNames(value, { ...Object.fromEntries(state), ...HOOKS }, problems, `${name}.`);
+  return problems.length === count;
 };
 
 const COMMON_DEPS = {
@@ -56,7 +59,7 @@ export function checkDeps(deps: unknown, others: Rules = {}): void {
   const name = "the second argument";
   checker.check(
     { [name]: deps },
-    { [name]: openOptions({ ...COMMON_DEPS, ...INTERNAL_DEPS, ...others }) },
+    { [name]: optionsOf({ ...COMMON_DEPS, ...INTERNAL_DEPS, ...others }) },
   );
 }
 

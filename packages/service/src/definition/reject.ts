@@ -1,4 +1,4 @@
-import { is, warnOfUnknown } from "@dt/codec/internal";
+import { is, ANY } from "@dt/codec/internal";
 import { checker, MAX_MESSAGE_LENGTH, Rejection, VALUE } from "../errors.ts";
 import { encodeValue } from "./values.ts";
 
@@ -18,7 +18,7 @@ export function reject(
   message: string = "the call was rejected",
   options?: { readonly data?: unknown },
 ): Error {
-  warnOfUnknown("reject", options, { data: true });
+  checker.checkOptions(options, { data: ANY });
   checker.check({ code, message }, { code: CODE, message: is.string });
   const data = encodeValue(options?.data, "the data of the rejection");
   return Buffer.byteLength(data) > MAX_DATA_BYTES

@@ -130,7 +130,11 @@ export async function serveReplica(
     throw optionsError("nodeId: is required unless members has exactly one node");
   }
   const problems: string[] = [];
-  checkNames(options, [...PASSED, ...OWN], problems);
+  checkNames(
+    { ...options },
+    Object.fromEntries([...PASSED, ...OWN].map((name) => [name, true])),
+    problems,
+  );
   checker.check(
     { nodeId, replicas, denyKeyValue, dataDir: options.dataDir },
     {

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { warnOfUnknown } from "@dt/codec/internal";
+import { ANY } from "@dt/codec/internal";
 import {
   decodeLeaseInfos,
   decodeRemaining,
@@ -12,14 +12,14 @@ import {
 } from "../../command/lease.ts";
 import { KvCommand } from "../../command/numbers.ts";
 import { decodeRevision } from "../../command/write/put.ts";
-import type { KvError } from "../../errors.ts";
+import { type KvError, checker } from "../../errors.ts";
 import { Rejection } from "../../rejection.ts";
 import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE } from "../../store/leases.ts";
 import { malformed, rejection } from "../client-check.ts";
 import type { KvCallOptions } from "../client-options.ts";
 import type { GroupCalls } from "../group-calls.ts";
 import { HeldLeases, type HeldLease } from "./held-leases.ts";
-import { KV_CALL_NAMES } from "../option-names.ts";
+import { KV_CALL_RULES } from "../option-rules.ts";
 
 /** Options of `KvLeases.grant` and `KvLeases.hold`. */
 export interface GrantOptions extends KvCallOptions {
@@ -53,7 +53,7 @@ export class KvLeases {
 
   /** Grants a lease that the caller must renew. Resolves with its ID. */
   async grant(ttlMs: number, options?: GrantOptions): Promise<bigint> {
-    warnOfUnknown("KvLeases.grant", options, { ...KV_CALL_NAMES, id: true });
+    checker.checkOptions(options, { ...KV_CALL_RULES, id: ANY });
     const { id = randomId() } = options ?? {};
     await this.#calls.call(
       badId(id) ?? badTtl(ttlMs, this.#maxTtlMs),
@@ -72,7 +72,10 @@ export class KvLeases {
    * write permission on all those keys.
    */
   revoke(id: bigint, options?: KvCallOptions): Promise<number> {
-    warnOfUnknown("KvLeases.revoke", options, KV_CALL_NAMES);
+    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     return this.#calls.call(
       badId(id),
       KvCommand.lease,
@@ -89,7 +92,10 @@ export class KvLeases {
    * lease. It requires only the IDs, and no permission.
    */
   renew(ids: readonly bigint[], options?: KvCallOptions): Promise<readonly number[]> {
-    warnOfUnknown("KvLeases.renew", options, KV_CALL_NAMES);
+    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     return this.#calls.call(
       badIds(ids),
       KvCommand.lease,
@@ -107,7 +113,10 @@ export class KvLeases {
    * lease without keys is returned only by ID, or to a user who may read all keys.
    */
   list(ids: readonly bigint[] = [], options?: KvCallOptions): Promise<readonly LeaseInfo[]> {
-    warnOfUnknown("KvLeases.list", options, KV_CALL_NAMES);
+    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    if (invalid !== null) {
+      return Promise.reject(invalid);
+    }
     return this.#calls.call(
       badIds(ids),
       KvCommand.lease,

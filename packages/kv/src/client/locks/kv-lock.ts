@@ -1,7 +1,7 @@
-import { warnOfUnknown } from "@dt/codec/internal";
+import { ANY } from "@dt/codec/internal";
 import type { ValueInput } from "../../command/key-field.ts";
 import type { TxnCompare } from "../../command/txn/txn-request.ts";
-import { KvError } from "../../errors.ts";
+import { KvError, checker } from "../../errors.ts";
 import type { KvClient } from "../kv-client.ts";
 import { LockQueue, type LockGrant } from "./lock-queue.ts";
 
@@ -23,7 +23,7 @@ export async function acquireLock(
   name: string,
   options?: LockOptions,
 ): Promise<KvLock> {
-  warnOfUnknown("acquireLock", options, { ttlMs: true, signal: true, value: true });
+  checker.checkOptions(options, { ttlMs: ANY, signal: ANY, value: ANY });
   const lock = await enter(kv, name, options, true);
   if (lock === null) {
     throw new Error("the wait for the lock ended without acquiring it");
@@ -32,8 +32,12 @@ export async function acquireLock(
 }
 
 /** Acquires the lock without waiting. Resolves with null if another client holds it. */
-export function tryLock(kv: KvClient, name: string, options?: LockOptions): Promise<KvLock | null> {
-  warnOfUnknown("tryLock", options, { ttlMs: true, signal: true, value: true });
+export async function tryLock(
+  kv: KvClient,
+  name: string,
+  options?: LockOptions,
+): Promise<KvLock | null> {
+  checker.checkOptions(options, { ttlMs: ANY, signal: ANY, value: ANY });
   return enter(kv, name, options, false);
 }
 

@@ -4,10 +4,7 @@ import type { BytesInput, RecordInput } from "../../batch/batch-writer.ts";
 import { MqError } from "../../errors.ts";
 import { ReceivedMessage } from "../consumer/received-message.ts";
 
-/**
- * A message to send. Other fields are ignored, so a row of a database can be a message. Fields that look like a misplaced or misspelled
- * option, such as `delayMs`, `tag` and `header`, are rejected.
- */
+/** A message to send. Any other field is rejected with DT_MQ_OPTIONS. */
 export interface Message extends RecordInput {
   /**
    * The target partition. Default: chosen by the key, or else by the job id, or else the partition
@@ -21,17 +18,34 @@ export interface Message extends RecordInput {
 /** A message, or a string or bytes as shorthand for a message with that value. */
 export type MessageInput = Message | BytesInput;
 
-/** Ignoring one of these would deliver a message too early, to the wrong queue or without a part of it. */
-const MISPLACED: ReadonlySet<string> = new Set([
-  "delayMs",
-  "delay",
-  "tag",
-  "header",
-  "Headers",
-  "Key",
-  "Partition",
-  "timestampMS",
-]);
+/** What to use instead of the options of a job, and of those of other job queues. */
+const REMEDIES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    "pass it to a typed topic's send or to asJob": ["delayMs", "tag", "id"],
+    "send the job with topic.queue(name).send": [
+      "runAt",
+      "priority",
+      "unique",
+      "keepResult",
+      "maxTries",
+      "retryMs",
+      "maxRetryMs",
+      "timeoutMs",
+    ],
+    'use id with unique: "ignore"': ["jobId", "singletonKey"],
+    "use id and unique": ["deduplication", "debounce", "singletonSeconds"],
+    "use maxTries": ["attempts", "retryLimit"],
+    "use retryMs and maxRetryMs": ["backoff", "retryDelay", "retryBackoff", "retryDelayMax"],
+    "use runAt or delayMs": ["delay", "startAfter"],
+    "use timeoutMs": ["timeout", "expireInSeconds"],
+    "use topic.storeSchedule": ["repeat"],
+    "use the queue setting keepFinishedMs": ["removeOnComplete", "removeOnFail"],
+    "use priority": ["lifo"],
+    "use key and the queue setting keyConcurrency": ["group"],
+    "use the worker option deadLetterTopic": ["deadLetter"],
+  }).flatMap(([remedy, names]) => names.map((name) => [name, remedy] as const)),
+);
+const NO_REMEDY = "check its spelling, and put your own data in the value";
 
 /** Returns DT_MQ_OPTIONS, which names the wrong field, or null for a valid message. `index` is its position in a `sendBatch`. */
 export function checkMessage(input: unknown, index: number = -1): MqError | null {
@@ -96,11 +110,8 @@ function findProblem(input: unknown): string | null {
     return ": is not a string, a Uint8Array or an object with a value";
   }
   for (const name in input) {
-    if (name !== "value" && name !== "key" && name !== "headers" && MISPLACED.has(name)) {
-      const remedy = name.startsWith("delay")
-        ? "; to delay a job, pass delayMs to a typed topic's send or to asJob"
-        : "";
-      return `.${name}: unknown option; a message has value, key, headers, partition, timestampMs and parent${remedy}`;
+    if (!isFieldName(name) && input[name as keyof object] !== undefined) {
+      return `.${name}: unknown option; ${REMEDIES.get(name) ?? NO_REMEDY}`;
     }
   }
   const { key, value, headers, partition, parent } = input as Record<keyof Message, unknown>;
@@ -116,8 +127,8 @@ function findProblem(input: unknown): string | null {
   if (partition !== undefined && typeof partition !== "number") {
     return ".partition: is not a number";
   }
-  if (parent !== undefined && isMistakenParent(parent)) {
-    return ".parent: is not an object with a traceparent";
+  if (parent !== undefined && parent !== null && !isTrace(parent)) {
+    return ".parent: is not an object with a traceparent; a parent job must wait for its steps itself";
   }
   return headers === undefined ? null : findHeaderProblem(headers);
 }
@@ -135,13 +146,22 @@ function findHeaderProblem(headers: unknown): string | null {
   return null;
 }
 
-/** Only a value that is meant as a trace can be a mistake. Any other `parent`, such as the id of a row, is ignored. */
-function isMistakenParent(parent: unknown): boolean {
-  if (typeof parent === "string") {
-    return parent === "00" || parent.startsWith("00-");
+function isFieldName(name: string): name is keyof Message {
+  return (
+    name === "value" ||
+    name === "key" ||
+    name === "headers" ||
+    name === "partition" ||
+    name === "timestampMs" ||
+    name === "parent"
+  );
+}
+
+function isTrace(parent: unknown): boolean {
+  if (typeof parent !== "object" || parent === null || !("traceparent" in parent)) {
+    return false;
   }
-  const traceparent = (parent as Message["parent"] | null)?.traceparent ?? null;
-  return traceparent !== null && typeof traceparent !== "string";
+  return typeof (parent.traceparent ?? "") === "string";
 }
 
 function isField(input: unknown): boolean {

@@ -13,7 +13,7 @@ import { Needs } from "./queue-sender.ts";
 
 /** The options that a queue handle adds to `JobOptions`. */
 export interface QueueJobOptions extends AttemptOptions {
-  /** The time before which the job does not start, as a date or in milliseconds since the epoch. With `delayMs`, it is ignored. */
+  /** The time before which the job does not start, as a date or in milliseconds since the epoch. It cannot be combined with `delayMs`. */
   readonly runAt?: Date | number | undefined;
   /**
    * Default "normal". A job starts before the waiting jobs of a lower priority in its partition. Due

@@ -1,4 +1,4 @@
-import { is, warnOnce } from "@dt/codec/internal";
+import { is } from "@dt/codec/internal";
 import { MAX_OFFSETS } from "../../command/queue.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
@@ -141,18 +141,14 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
   }
 
   #toMessage(job: QueueSendOptions & { readonly value: In }): Message {
+    const problems: string[] = [];
     if ((job.runAt ?? null) !== null && (job.delayMs ?? null) !== null) {
-      warnOnce("the option runAt is ignored, because the job has delayMs", "MqWarning");
-      return this.#toMessage({ ...job, runAt: undefined });
+      problems.push("runAt: cannot be combined with delayMs");
     }
-    const hasId = (job.id ?? null) !== null;
-    checker.check(job, JOB_RULES, isUnique(job) && !hasId ? ["unique: requires an id"] : []);
-    if (hasId && !isUnique(job)) {
-      warnOnce(
-        'a job with an id is skipped if the id was used within an hour, although send reports "added"; set unique to get the real outcome',
-        "MqWarning",
-      );
+    if (isUnique(job) && (job.id ?? null) === null) {
+      problems.push("unique: requires an id");
     }
+    checker.check(job, JOB_RULES, problems);
     return withJobOptions(this.#topic.toMessage(withoutJobOptions(job)), job);
   }
 }

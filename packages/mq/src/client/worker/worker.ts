@@ -1,6 +1,6 @@
 // Hot path: per message. Bench: apps/bench mq.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { is, warnOfUnknown } from "@dt/codec/internal";
+import { is } from "@dt/codec/internal";
 import type { BatchCodecs } from "../../batch/compression.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { MAX_TAKE, type GivenBytes, type SettledJob } from "../../command/work.ts";
@@ -152,7 +152,6 @@ export class Worker {
    * jobs, and the caller's job ends when its handler returns. Idempotent.
    */
   async close(options: WorkerCloseOptions = {}): Promise<void> {
-    warnOfUnknown("Worker.close", options, { timeoutMs: true });
     // As an event listener, this receives the name of a signal or an event.
     const input = typeof options === "object" && !(options instanceof Event) ? options : null;
     const defaults = { timeoutMs: null as number | null };

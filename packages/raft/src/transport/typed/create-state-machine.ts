@@ -1,9 +1,8 @@
 import { buffer } from "node:stream/consumers";
-import { isDeepStrictEqual } from "node:util";
 import { isAsyncFunction } from "node:util/types";
 import { serialize } from "node:v8";
 import { crc32 } from "node:zlib";
-import { decodeJson, encodeJson, is, warnOnce } from "@dt/codec/internal";
+import { decodeJson, encodeJson, is } from "@dt/codec/internal";
 import { checker, RaftError } from "../../errors.ts";
 import type { ReadBarrierOptions } from "../../node/promises/group-promises.ts";
 import { GROUP_OF_MACHINE, type RaftGroup } from "../../node/raft-group.ts";
@@ -83,21 +82,6 @@ function invalidState(problem: string): RaftError {
   return invalid(`the state cannot be saved: ${problem}`);
 }
 
-/** Warns if the first command has left the state unchanged, and has returned a changed copy, as a reducer does. */
-function warnIfReturned(state: object, initialBytes: Buffer, result: unknown): void {
-  if (
-    result?.constructor === state.constructor &&
-    Object.keys(state).every((name) => Object.hasOwn(result, name)) &&
-    !isDeepStrictEqual(result, state) &&
-    isDeepStrictEqual(state, restoreValue(initialBytes))
-  ) {
-    warnOnce(
-      "createStateMachine: the result of apply does not replace the state; change the state in place",
-      "OptionWarning",
-    );
-  }
-}
-
 /**
  * Creates a state machine in memory, with snapshots and sessions. Replicas compare their results every ten seconds. One that differs
  * from the majority logs an error, gives up its leadership and rejects linearizable reads.
@@ -154,9 +138,6 @@ export function createStateMachine<State extends object, Command, Result>(
         let outcome: Outcome;
         try {
           const result = apply(state, decodeJson(buf, start, end) as Command, { timestampMs });
-          if (checksum === 0) {
-            warnIfReturned(state, initialBytes, result);
-          }
           outcome = { text: encodeJson(result, "the result", TypeError), commandCrc };
         } catch (error) {
           outcome = outcomeOfThrown(error, commandCrc);
