@@ -8,3 +8,10 @@ fc.configureGlobal({
   // Otherwise a generator stops at about ten items, whatever its `maxLength` is.
   defaultSizeToMaxWhenMaxSpecified: true,
 });
+
+// Many tests provoke failures in servers that have no logger. DT_TEST_LOG=1 shows what those print.
+if (process.env["DT_TEST_LOG"] === undefined && !Object.hasOwn(process.stderr, "write")) {
+  const write = process.stderr.write.bind(process.stderr);
+  process.stderr.write = (text: string | Uint8Array, ...others: never[]): boolean =>
+    (typeof text === "string" && text.startsWith("dt: ")) || write(text, ...others);
+}

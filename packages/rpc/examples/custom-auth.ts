@@ -37,10 +37,14 @@ const credentials = (name: string, key: string): ClientCredentials => ({
   start: () => ({ first: () => Buffer.from(name), step: (nonce) => sign(key, nonce), finish() {} }),
 });
 
-const server = new RpcServer({
-  auth: { mechanisms: [mechanism] },
-  authorize: ({ name }, command) => name === "writer" || command === READ,
-});
+// The default logger would print the rejected login below.
+const server = new RpcServer(
+  {
+    auth: { mechanisms: [mechanism] },
+    authorize: ({ name }, command) => name === "writer" || command === READ,
+  },
+  { logger: null },
+);
 server.commands.on(WRITE, (request) => request.replyEmpty());
 const address = await server.listen({ host: "127.0.0.1", port: 0 });
 

@@ -21,7 +21,7 @@ import { GroupDispatcher } from "./incoming/group-dispatcher.ts";
 import { acceptEveryone, isCallbackFailure, type AsyncOnHandshake } from "./handshake/handshake.ts";
 import { callChain, type CallChain } from "./interceptor/call-chain.ts";
 import { requestChain, type RequestChain } from "./interceptor/request-chain.ts";
-import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
+import { loggerOf, type Logger } from "./logging/logger.ts";
 import { CALLBACK, checker } from "./util/option-check.ts";
 import {
   announcing,
@@ -46,7 +46,8 @@ import { Caller } from "./service/caller.ts";
 
 /** The optional second argument of `RpcClient` and `RpcPool`: logging, interceptors and hooks. */
 export interface ClientDeps {
-  readonly logger?: Logger;
+  /** A logger such as pino, or null for silence. Default: warnings and errors go to standard error. */
+  readonly logger?: Logger | null | undefined;
   /** Interceptors for the requests and calls of every connection. Default: none. */
   readonly interceptors?: readonly Interceptor[];
   /** Accepts or rejects the server during the handshake. Default: accept. */
@@ -110,8 +111,9 @@ export class RpcClient extends Caller {
     checkDeps(deps, { random: CALLBACK, counters: is.nullable(is.object) });
     this.#given = [options, deps];
     this.counters = deps.counters ?? new Counters();
-    const logger = deps.logger ?? null;
-    this.#logger = logger === null ? SILENT_LOGGER : new GuardedLogger(logger, this.counters);
+    this.#logger = deps.logger
+      ? new GuardedLogger(deps.logger, this.counters)
+      : loggerOf(deps.logger);
     this.#onHandshake = deps.onHandshake ?? acceptEveryone;
     const errorLog = new ErrorLog(this.#logger);
     this.#errorLog = errorLog;

@@ -38,3 +38,4 @@ export { RecordingReader } from "./recording/recording-reader.ts";
 export { asyncHandler } from "./incoming/async-handler.ts";
 export { memoryBudget } from "./memory-budget.ts";
 export { parseTraceparent } from "./wire/traceparent.ts";
+export { DEFAULT_LOGGER, loggerOf } from "./logging/logger.ts";

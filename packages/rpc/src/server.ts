@@ -14,7 +14,7 @@ import { GroupDispatcher } from "./incoming/group-dispatcher.ts";
 import { acceptEveryone, isCallbackFailure, type AsyncOnHandshake } from "./handshake/handshake.ts";
 import { callChain, type CallChain } from "./interceptor/call-chain.ts";
 import { requestChain, type RequestChain } from "./interceptor/request-chain.ts";
-import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
+import { loggerOf, type Logger } from "./logging/logger.ts";
 import { CALLBACK, checker } from "./util/option-check.ts";
 import { resolveServerOptions, type ResolvedServerOptions, type ServerOptions } from "./options.ts";
 import { addService, type ServiceOptions } from "./service/add-service.ts";
@@ -35,7 +35,8 @@ import type * as api from "./api.ts";
 
 /** The optional second argument of `RpcServer`: logging, interceptors and hooks. */
 export interface ServerDeps {
-  readonly logger?: Logger;
+  /** A logger such as pino, or null for silence. Default: warnings and errors go to standard error. */
+  readonly logger?: Logger | null | undefined;
   /** Interceptors for the requests and calls of every connection. Default: none. */
   readonly interceptors?: readonly Interceptor[];
   /** Accepts or rejects each client during the handshake. Default: accept all. */
@@ -91,8 +92,9 @@ export class RpcServer {
     checkDeps(deps, { isThrottled: CALLBACK });
     this.#isThrottled = deps.isThrottled;
     this.#tunnelTarget = deps.tunnelTarget;
-    const logger = deps.logger ?? null;
-    this.#logger = logger === null ? SILENT_LOGGER : new GuardedLogger(logger, this.counters);
+    this.#logger = deps.logger
+      ? new GuardedLogger(deps.logger, this.counters)
+      : loggerOf(deps.logger);
     const errorLog = new ErrorLog(this.#logger);
     this.#errorLog = errorLog;
     this.#failureLog = new RepeatLog((facts, message) => this.#logger.warn(facts, message), {

@@ -94,8 +94,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly security?: ClusterSecurity | undefined;
   /** Lets a node without logins listen on any address. Anyone who reaches it can then read and change all data. Default: false. */
   readonly insecure?: boolean | undefined;
-  /** By default, `startNode` logs nothing, and `serve` of `dt/service` prints warnings and errors. */
-  readonly logger?: NodeLogger | undefined;
+  /** A logger such as pino, or null for silence. Default: warnings and errors go to standard error. */
+  readonly logger?: NodeLogger | null | undefined;
   /**
    * Called if the config group fails on this node. Close the node and start it again. After DT_RAFT_ABANDONED or DT_RAFT_CLUSTER_EXISTS,
    * the node has stopped serving, and a restart does not help. Default: the error is logged.

@@ -13,7 +13,7 @@ import {
 import { resolveGroupOptions, DiscardedEntryError, addLocateCommand } from "@dt/raft/internal";
 import { DataDirectory } from "@dt/raft-log-file";
 import { discardBlank, resolveFileLogOptions } from "@dt/raft-log-file/internal";
-import { DEFAULTS } from "@dt/rpc/internal";
+import { DEFAULTS, loggerOf } from "@dt/rpc/internal";
 import { AclAge } from "../acl/acl-age.ts";
 import { confirmAcl, isAclUnchanged } from "../acl/acl-changes.ts";
 import { ACL_ROOT } from "../acl/acl-entry.ts";
@@ -98,8 +98,6 @@ const DIRECTORY_RULES = { fileSystem: ANY, lock: ANY, journal: ANY };
 const OPENING_MS = 5000;
 const COMPARE_EVERY_MS = 600_000;
 const SCRUB_BYTES_PER_SECOND = 4 << 20;
-
-const SILENT: NodeLogger = { debug() {}, info() {}, warn() {}, error() {} };
 
 const NO_SECURITY: ClusterSecurity = {
   serverOptions: {},
@@ -193,7 +191,8 @@ type Settings = ReturnType<typeof resolve>;
 
 /** Fills in the defaults. Throws for an unprotected address, for invalid labels, group or storage options, and for a kind whose name is taken. */
 function resolve(options: NodeOptions<unknown>) {
-  const { clusterId, nodeId, members, listen, advertise, logger = SILENT, rpc = {} } = options;
+  const { clusterId, nodeId, members, listen, advertise, rpc = {} } = options;
+  const logger: NodeLogger = loggerOf(options.logger);
   checkAccess(options);
   const labels = labelsOf(options);
   encodeNodeEntry(labels);

@@ -12,7 +12,7 @@ import {
 import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
 import { ANY, type OptionRules } from "@dt/codec/internal";
-import { PortListener } from "@dt/rpc/internal";
+import { PortListener, DEFAULT_LOGGER } from "@dt/rpc/internal";
 import type { EtcdHost } from "../etcd-host.ts";
 import { GrpcStatus } from "../protocol/etcd-error.ts";
 import { EtcdStore } from "../services/store.ts";
@@ -43,7 +43,7 @@ export interface EtcdPortOptions {
   readonly maxConnections?: number;
   /** Checks the headers of a JSON request. Returns a rejection, or null to accept it. Default: accepts all requests. */
   readonly refusal?: (headers: IncomingHttpHeaders) => HttpRejection | null;
-  /** Called with unexpected errors, which indicate a bug in this package, and the client's address. Default: ignores them. */
+  /** Called with unexpected errors, which indicate a bug in this package, and the client's address. Default: prints them to standard error. */
   readonly onError?: (error: unknown, address: string) => void;
   /** Called when the port closes a connection that violates HTTP/2 or, from Node 26, cancels too many calls. Default: ignores it. */
   readonly onProtocolError?: (error: Error, address: string) => void;
@@ -73,7 +73,7 @@ export class EtcdPort extends PortListener {
 
   constructor(host: EtcdHost, options: EtcdPortOptions = {}) {
     checker.checkOptions(options, ETCD_PORT_RULES);
-    const { tls, maxConnections = 10_000, refusal = () => null, onError = () => {} } = options;
+    const { tls, maxConnections = 10_000, refusal = () => null, onError = printError } = options;
     super(tls && { ...tls, ALPNProtocols: PROTOCOLS }, maxConnections, (socket) =>
       this.#serve(socket),
     );
@@ -186,4 +186,8 @@ function drainLastCalls(session: ServerHttp2Session): void {
     isLeaving = true;
     setImmediate(closeWhenDone);
   };
+}
+
+function printError(err: unknown, address: string): void {
+  DEFAULT_LOGGER.error({ err, address }, "an etcd request failed");
 }

@@ -9,6 +9,7 @@ import { is, isError } from "@dt/codec/internal";
 import type { Member, RaftError, RaftGroup } from "@dt/raft";
 import { checker } from "../errors.ts";
 import { addBroker, type Broker } from "./add-broker.ts";
+import { loggerOf } from "@dt/rpc/internal";
 
 /** Options of `startBroker`. Pass either `dataDir` or `temporary`. */
 export interface BrokerOptions {
@@ -20,8 +21,8 @@ export interface BrokerOptions {
   readonly port?: number | undefined;
   /** The `cluster.id` with which `dt server` opens the directory. It cannot be changed later. Default `embedded`. */
   readonly clusterId?: string | undefined;
-  /** A logger such as pino. Default: nothing is logged. */
-  readonly logger?: NodeLogger | undefined;
+  /** A logger such as pino, or null for silence. Default: warnings and errors go to standard error. */
+  readonly logger?: NodeLogger | null | undefined;
   /** Called if the broker cannot continue, for example after a disk error. Close it and start it again. Default: a process warning. */
   readonly onFailed?: ((error: RaftError) => void) | undefined;
 }
@@ -45,7 +46,7 @@ const DEFAULTS = {
   temporary: false,
   port: 0,
   clusterId: "embedded",
-  logger: undefined as NodeLogger | undefined,
+  logger: undefined as BrokerOptions["logger"],
   onFailed: (error: RaftError): void =>
     process.emitWarning(`the embedded broker has failed: ${String(error)}`, "MqWarning"),
 };
@@ -61,7 +62,7 @@ const RULES = {
     "1 to 63 letters, digits, dots, dashes or underscores",
     (id) => typeof id === "string" && /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/u.test(id),
   ),
-  logger: is.shape({ debug: is.func, info: is.func, warn: is.func, error: is.func }),
+  logger: is.nullable(is.shape({ debug: is.func, info: is.func, warn: is.func, error: is.func })),
   onFailed: is.func,
 };
 
@@ -105,7 +106,7 @@ export async function startBroker(options: BrokerOptions): Promise<EmbeddedBroke
   } catch (error) {
     // The caller needs the reason for the failed start, even if closing fails too.
     await close().catch((failure: unknown) =>
-      settings.logger?.error(
+      loggerOf(settings.logger).error(
         { error: failure, detail: String(failure) },
         "failed to close the broker",
       ),

@@ -152,7 +152,8 @@ export interface RaftServerDeps {
   readonly clock?: Clock;
   /** @internal */
   readonly clusterClock?: ClusterClock;
-  readonly logger?: Logger;
+  /** A logger such as pino, or null for silence. Default: warnings and errors go to standard error. */
+  readonly logger?: Logger | null | undefined;
   /** Interceptors for the requests of all connections, such as `RpcMetrics`; see `dt/rpc`. Default: none. */
   readonly interceptors?: readonly Interceptor[];
   /** Receives the commit and apply durations of all groups. Default: none. */

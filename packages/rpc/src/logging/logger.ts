@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import { ignore } from "@dt/codec/internal";
 
 /** The part of a pino logger that this package uses. */
@@ -9,3 +10,15 @@ export interface Logger {
 }
 
 export const SILENT_LOGGER: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+
+function print(facts: object, message: string): void {
+  process.stderr.write(`dt: ${message} ${inspect(facts, { depth: 4 })}\n`);
+}
+
+/** Writes warnings and errors to standard error, so that a failure is never silent. */
+export const DEFAULT_LOGGER: Logger = { debug: ignore, info: ignore, warn: print, error: print };
+
+/** Resolves the option `logger`. Null selects silence. */
+export function loggerOf<Given extends Logger>(given: Given | null | undefined): Given | Logger {
+  return given === undefined ? DEFAULT_LOGGER : (given ?? SILENT_LOGGER);
+}

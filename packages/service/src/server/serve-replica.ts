@@ -20,11 +20,11 @@ import type { ReplicatedService } from "../definition/service.ts";
 import { checker, optionsError } from "../errors.ts";
 import { startWatchdog, type WatchdogOptions } from "../watchdog/watchdog.ts";
 import type { GatewayOptions } from "./caller.ts";
-import { DEFAULT_LOGGER } from "./default-logger.ts";
 import { type ReadyOptions, whenReady } from "./readiness.ts";
 import { denyKeyValueCommands } from "./security.ts";
 import { addressOf, type RunningService } from "./serve-rpc.ts";
 import { serviceKind } from "./service-kind.ts";
+import { loggerOf } from "@dt/rpc/internal";
 
 const RETRY_MS = 100;
 /** How long the shards may be missing before the node logs why. */
@@ -113,7 +113,7 @@ export async function serveReplica(
 ): Promise<ServedReplica> {
   const { name } = service;
   const {
-    logger = DEFAULT_LOGGER,
+    logger: givenLogger,
     clusterId = name,
     interceptors,
     meter,
@@ -124,6 +124,7 @@ export async function serveReplica(
     isolateSlowMethods,
     ...rest
   } = options;
+  const logger = loggerOf(givenLogger);
   const members = membersOf(options.members);
   const { nodeId = members.length === 1 ? members[0]?.nodeId : undefined } = options;
   if (nodeId === undefined) {

@@ -13,7 +13,7 @@ import { encodeValue, readInput } from "../definition/values.ts";
 import { asRejection, isUnexpected, optionsError } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
 import { type GatewayOptions, Gateways } from "./caller.ts";
-import { DEFAULT_LOGGER } from "./default-logger.ts";
+import { loggerOf } from "@dt/rpc/internal";
 
 const DRAIN_MS = 5000;
 
@@ -22,7 +22,7 @@ export interface RpcServeOptions extends ServerOptions, GatewayOptions {
   /** The address as `host:port`. Port 0 selects a free port. */
   readonly listen: string | HostPort;
   /** A logger such as pino. Default: warnings and errors go to standard error. */
-  readonly logger?: Logger | undefined;
+  readonly logger?: Logger | null | undefined;
   /** Interceptors of `dt/rpc`, such as `RpcMetrics`. Default: none. */
   readonly interceptors?: readonly Interceptor[] | undefined;
 }
@@ -41,11 +41,12 @@ export async function serveRpc(
 ): Promise<RunningService> {
   const {
     listen,
-    logger = DEFAULT_LOGGER,
+    logger: givenLogger,
     interceptors = [],
     gateways: logins,
     ...serverOptions
   } = options;
+  const logger = loggerOf(givenLogger);
   const gateways = new Gateways(logins ?? (options.auth ? [] : ["anonymous:"]));
   const address = addressOf(listen, "listen");
   const server = new RpcServer(serverOptions, { logger, interceptors });
