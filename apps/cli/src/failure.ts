@@ -139,7 +139,11 @@ export function adviceOn(error: unknown): string | null {
     return ADVICE[error.fault.reason] ?? null;
   }
   // A node that has rejected the client is running.
-  if (error instanceof RaftError && error.code === "DT_RAFT_NO_LEADER" && isRefusal(error.cause)) {
+  if (
+    error instanceof RaftError &&
+    ["DT_RAFT_NO_LEADER", "DT_RAFT_LOGIN_REJECTED"].includes(error.code) &&
+    isRefusal(error.cause)
+  ) {
     return adviceOn(error.cause) ?? ADVICE_OF_CALLS;
   }
   const { code, message } = nameCall(error);
@@ -229,6 +233,7 @@ function exitOfCli(fault: CliFault): CliExit {
 const UNAVAILABLE: ReadonlySet<string> = new Set([
   "DT_RAFT_NO_LEADER",
   "DT_RAFT_NOT_LEADER",
+  "DT_RAFT_LOGIN_REJECTED",
   "DT_RAFT_GROUP_STOPPED",
   "DT_RPC_CONNECT",
   "DT_RPC_CONNECT_TIMEOUT",
@@ -318,7 +323,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_SERVER_RUNNING: "use that cluster, stop it first, or choose another directory with --data",
   DT_SERVER_CLUSTER_FILE: "repair the file, or choose another directory with --data",
   DT_SERVER_BACKUP_INCOMPLETE:
-    "no file was written. With --data, pass more directories. To save the other groups, exclude these with --without",
+    "no file was written. With --data, pass more directories, or accept missing writes with --allow-incomplete. To save the other groups, exclude these with --without",
   DT_SERVER_GROUP_EXISTS: "omit --id to get an unused id, or list the groups: dt cluster groups",
   DT_SERVER_GROUP_UNKNOWN: "list the groups: dt cluster groups",
   DT_SERVER_GROUP_PENDING:
@@ -327,7 +332,7 @@ const ADVICE: Readonly<Record<string, string>> = {
     "see why with dt cluster groups, then rerun the command, or undo it with --end",
   DT_RAFT_WRONG_HISTORY: "stop the nodes that are not part of the recovered cluster, and retry",
   DT_SERVER_QUORUM_NEEDED:
-    "start or add other replicas first: see dt cluster groups. A removal always needs the quorum; a drain accepts --no-require-quorum",
+    "start or add other replicas first, or end the drain of another node: see dt cluster groups. A removal always needs the quorum; a drain accepts --no-require-quorum",
   DT_SERVER_NODES_AWAY:
     "start the nodes that are down, and end any drain: dt cluster drain ID --end",
   DT_SERVER_NO_PORT: "choose lower ports with --port",

@@ -197,5 +197,5 @@ it("dt kv watch fails when its login is revoked", async () => {
   write("users", "");
   const { code, stderr } = await watch.finished();
   expect(code).not.toBe(CliExit.ok);
-  expect(stderr).toMatch(/DT_RPC_(UNAUTHENTICATED|LOGIN_LIMIT)/u);
+  expect(stderr).toMatch(/DT_RAFT_LOGIN_REJECTED/u);
 });

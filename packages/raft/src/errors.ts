@@ -270,6 +270,12 @@ export type RaftFault =
       readonly connectError?: Error | undefined;
     }
   /**
+   * For the client's whole timeout, no node has accepted its login, and at least one has rejected it. The `cause` is that
+   * rejection. A call with this error was not executed. A stream, a consumer or a worker ends.
+   * Remedy: Renew the password or token, and start the call or stream again.
+   */
+  | { readonly code: "DT_RAFT_LOGIN_REJECTED"; readonly reason: string }
+  /**
    * The `apply` of `createStateMachine` threw, or its result is not JSON. Its changes until then remain.
    * Remedy: Fix the `cause`. To reject a command, throw a `ServiceError`.
    */
@@ -523,6 +529,8 @@ function describe(fault: RaftFault): string {
         (fault.tried === 0 ? "" : ` (attempts: ${fault.tried})`) +
         (fault.connectError === undefined ? "" : `: ${fault.connectError.message}`)
       );
+    case "DT_RAFT_LOGIN_REJECTED":
+      return `no node accepts the client's login: ${fault.reason}`;
     case "DT_RAFT_GROUP_NOT_FOUND":
       return `no node hosts group ${fault.groupId}`;
     case "DT_RAFT_CANCELLED":

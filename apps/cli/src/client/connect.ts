@@ -164,7 +164,7 @@ function isReachable(node: { readonly isReachable: boolean }): boolean {
 type WithStore<S> = <T>(
   context: CliContext,
   options: WriteOptions,
-  use: (store: S, client: RaftClient) => Promise<T>,
+  use: (store: S) => Promise<T>,
   style?: CallStyle,
 ) => Promise<T>;
 
@@ -176,7 +176,7 @@ function withOpened<S>(open: Open<S>, isLasting: boolean): WithStore<S> {
       async (client, _endpoints, time) => {
         const channel = isLasting ? client : new TimedChannel(client, time, style.isLong === true);
         const own = isLasting ? { timeoutMs: options.timeout } : { session: options.exactlyOnce };
-        return use(await open(client, options.store, channel, own), client);
+        return use(await open(client, options.store, channel, own));
       },
       { ...style, failsOnRejection: true },
     );

@@ -2,7 +2,6 @@ import type { KvChange, KvEvent, WatchOptions } from "@dt/kv";
 import { nodeJson } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { withLastingStore, type ConnectOptions } from "../client/connect.ts";
-import { untilRevoked } from "../client/revoked-login.ts";
 import { StopSignal } from "../stop-signal.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
@@ -33,30 +32,18 @@ export async function watchKey(
   await withLastingStore(
     context,
     options,
-    async (tree, client) => {
+    async (tree) => {
       const request = { from, initial, latest, only, prefix, previous, recursive };
       const watch = await tree.watch(key, request);
       using stop = new StopSignal();
       stop.signal.addEventListener("abort", () => watch.close());
-      const ended = new AbortController();
-      const revoked = untilRevoked(client, options.timeout, ended.signal).finally(() =>
-        watch.close(),
-      );
-      try {
-        let left = limit;
-        for await (const change of watch) {
-          await print(context.terminal.stdout, textOf(change, output));
-          left--;
-          if (left === 0) {
-            break;
-          }
+      let left = limit;
+      for await (const change of watch) {
+        await print(context.terminal.stdout, textOf(change, output));
+        left--;
+        if (left === 0) {
+          break;
         }
-      } finally {
-        ended.abort();
-      }
-      const rejection = await revoked;
-      if (rejection !== null) {
-        throw rejection;
       }
     },
     { isRead: true },

@@ -455,7 +455,8 @@ function isFenced(error: unknown): error is MqError {
  * The member cannot continue: its channel is closed, or rejoining would fence the current holder of its instance id.
  */
 export function isFinal(error: unknown): error is Error {
-  return isFenced(error) || isClientClosed(error);
+  const isRejected = error instanceof RaftError && error.code === "DT_RAFT_LOGIN_REJECTED";
+  return isFenced(error) || isClientClosed(error) || isRejected;
 }
 
 export function isClientClosed(error: unknown): boolean {

@@ -24,7 +24,7 @@ function started(timeoutMs: number): Started {
     membersOf: () => null,
     locate: () => Promise.resolve([]),
   };
-  const router = new CallRouter(links, nodes, 10);
+  const router = new CallRouter(links, nodes, 10, Infinity);
   onTestFinished(async () => {
     router.close();
     await links.close();

@@ -46,6 +46,11 @@ export function isResponseDropped(error: RpcError): boolean {
   return error.remoteCode === "DT_RPC_REPLY_DROPPED";
 }
 
+/** Whether a node has rejected the client's login. A client that keeps trying a wrong password is also throttled. */
+export function isLoginRejection({ remoteCode }: RpcError): boolean {
+  return remoteCode === "DT_RPC_UNAUTHENTICATED" || remoteCode === "DT_RPC_LOGIN_LIMIT";
+}
+
 /** Whether the attempt timed out. */
 export function isLate(error: RpcError): boolean {
   return error.code === "DT_RPC_TIMEOUT" || error.status === Status.timeout;

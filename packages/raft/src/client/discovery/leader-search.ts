@@ -2,6 +2,7 @@ import { RpcError } from "@dt/rpc";
 import { Role } from "../../core/output.ts";
 import { GroupQueries, type GroupQueriesEvents } from "./group-queries.ts";
 import type { GroupRoute, LeaderWaiter } from "../call/client-call.ts";
+import { isLoginRejection } from "../call/retry-rules.ts";
 import type { Endpoint, Link } from "./link.ts";
 import type { GroupStatus } from "../../gen/raft.ts";
 
@@ -34,6 +35,8 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
   onExpired(waiter: LeaderWaiter): void;
   /** No node hosts the group. */
   onNoGroup(waiter: LeaderWaiter): void;
+  /** No node has accepted the login for the search's `loginGraceMs`. */
+  onLoginRejected(waiter: LeaderWaiter, rejection: RpcError): void;
 }
 
 /**
@@ -43,10 +46,13 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
 export class LeaderSearch {
   readonly #events: LeaderSearchEvents;
   readonly #asks: GroupQueries;
+  readonly #loginGraceMs: number;
   readonly #stops = new Set<() => void>();
   #isClosed = false;
 
-  constructor(events: LeaderSearchEvents) {
+  /** `loginGraceMs` leaves time to renew rejected credentials before the waiters fail. */
+  constructor(events: LeaderSearchEvents, loginGraceMs: number) {
+    this.#loginGraceMs = loginGraceMs;
     this.#events = events;
     this.#asks = new GroupQueries(events);
   }
@@ -82,9 +88,16 @@ export class LeaderSearch {
     const startMs = performance.now();
     let hadGroupMs = startMs;
     while (!this.#isClosed && this.#expire(route)) {
-      const { leader, members, named, isNowhere } = await this.#askAll(route, startMs);
+      const { leader, members, named, isNowhere, rejection } = await this.#askAll(route, startMs);
       if (this.#isClosed) {
         break;
+      }
+      if (rejection !== null && performance.now() - route.loginRejectedMs >= this.#loginGraceMs) {
+        // A link repeats its rejection without I/O, so a caller that retries at once would block the event loop.
+        await this.#pause(FIRST_PAUSE_MS);
+        route.connectError = rejection;
+        route.takeWaiting().forEach((waiter) => this.#events.onLoginRejected(waiter, rejection));
+        continue;
       }
       const { rejections } = route;
       const backoffMs = rejections?.link === leader ? rejections.resumeMs - performance.now() : 0;
@@ -171,17 +184,23 @@ export class LeaderSearch {
       let left = links.length;
       let without = 0;
       let connectError: RpcError | undefined;
+      let rejection: RpcError | null = null;
       let isOver = false;
       const noteError = (): void => {
         const isConnected = links.some(({ client }) => client.connection !== null);
         route.connectError = isConnected ? undefined : (connectError ?? route.connectError);
+        if (isConnected || (left === 0 && rejection === null)) {
+          route.loginRejectedMs = Infinity;
+        } else if (rejection !== null) {
+          route.loginRejectedMs = Math.min(route.loginRejectedMs, performance.now());
+        }
       };
       const end = (leader: Link | null): void => {
         isOver = true;
         clearTimeout(timer);
         this.#stops.delete(stop);
         noteError();
-        resolve({ leader, members, named, isNowhere: without === links.length });
+        resolve({ leader, members, named, isNowhere: without === links.length, rejection });
       };
       const stop = (): void => end(null);
       // Under load, calls expire more often than a query takes. The round must outlast them, or it never finds the leader.
@@ -235,6 +254,7 @@ export class LeaderSearch {
             // A rejected login or certificate explains more than another node that is down.
             const isVague = connectError === undefined || connectError.code === "DT_RPC_CONNECT";
             connectError = isVague && error instanceof RpcError ? error : connectError;
+            rejection ??= error instanceof RpcError && isLoginRejection(error) ? error : null;
             settle(link, null);
           },
         );
@@ -291,6 +311,8 @@ interface Findings {
   readonly named: readonly Endpoint[];
   /** Every node responded, and none hosts the group. */
   readonly isNowhere: boolean;
+  /** A node's rejection of the login, or null. */
+  readonly rejection: RpcError | null;
 }
 
 interface NodeResponse {

@@ -194,7 +194,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
 
   onNoNode(fault: RaftFault): void {
     this.#isSeeking = false;
-    const cause = this.#lastError ?? this.route.connectError;
+    const cause = this.route.causeOf(fault, this.#lastError);
     this.#fail(new RaftError(fault, cause === undefined ? {} : { cause }));
   }
 
