@@ -201,7 +201,7 @@ test("a backup takes a group from its whole log if state.db is corrupt, unreadab
   await add("old");
   const [file = ""] = globSync(join(cwd, "old1/2/state/*/state.db"));
   overwrite(file, readFileSync(file).indexOf(NOTE) & ~4095);
-  await dt("backup save shop.backup --data old1");
+  await dt("backup save shop.backup --data old1 --allow-incomplete");
   const other = file.replace("old1", "old2");
   const changes = [
     () => mkdirSync(`${other}-wal`),
@@ -211,7 +211,7 @@ test("a backup takes a group from its whole log if state.db is corrupt, unreadab
   for (const [at, change] of changes.entries()) {
     change();
     expect((await dt("log verify old2")).includes("cannot read")).toBe(at === 0);
-    await dt(`backup save ${at}.backup --data old2`);
+    await dt(`backup save ${at}.backup --data old2 --allow-incomplete`);
   }
   await restore("shop.backup");
   expect(await add("")).toBe(2);

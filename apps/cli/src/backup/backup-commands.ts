@@ -9,6 +9,8 @@ import { restoreCommand } from "./restore.ts";
 import { saveCommand } from "./save.ts";
 import { verifyCommand } from "./verify.ts";
 
+const ALL_TOPICS: readonly string[] = ["all"];
+
 export function registerBackupCommands(program: Command, context: CliContext): void {
   const backup = program
     .command("backup")
@@ -25,23 +27,28 @@ export function registerBackupCommands(program: Command, context: CliContext): v
         .conflicts("endpoints"),
     )
     .option(
+      "--allow-incomplete",
+      "with --data, also save groups that may lack acknowledged writes",
+      false,
+    )
+    .option(
       "--without <groups>",
       "groups to exclude, by id or kind, separated by commas",
-      splitList,
+      appendList,
       [],
     )
     .option(
       "--messages <topics>",
       "topics whose messages and jobs are saved, separated by commas, or all, or none",
-      splitList,
-      ["all"],
+      appendList,
+      ALL_TOPICS,
     )
     .addOption(outputOption())
     .action((file, options) => saveCommand(context, file, options));
   backup
     .command("verify")
     .description(
-      "check a backup as a restore would, and show what it contains; exits with 1 if it omits data that was not excluded",
+      "check a backup as a restore would, and show what it contains; exits with 1 if it omits data that was not excluded, or may lack acknowledged writes",
     )
     .argument("<file>", "file written by dt backup save")
     .addOption(outputOption())
@@ -68,6 +75,11 @@ export function registerBackupCommands(program: Command, context: CliContext): v
     )
     .addOption(outputOption())
     .action((file, options) => restoreCommand(context, file, options));
+}
+
+/** A repeated option adds to its list. */
+function appendList(text: string, before: readonly string[]): readonly string[] {
+  return [...(before === ALL_TOPICS ? [] : before), ...splitList(text)];
 }
 
 /** Parses `1=host:port,2=host:port` and sorts the members by id. */

@@ -23,6 +23,7 @@ import { describeOmissions } from "./omission-text.ts";
 export interface SaveOptions extends ConnectOptions, WantedGroups {
   /** Data directories of stopped nodes. Empty for a running cluster. */
   readonly data: readonly string[];
+  readonly allowIncomplete: boolean;
   readonly output: "table" | "json";
 }
 
@@ -73,7 +74,7 @@ async function save(
   if (options.data.length > 0) {
     const paths = options.data.map((name) => findDataDirectory(context.terminal.cwd, name));
     return writeBackup(path, options, (writer) =>
-      saveStopped(writer, paths, { ...options, offlineStore }),
+      saveStopped(writer, paths, { ...options, offlineStore }, !options.allowIncomplete),
     );
   }
   // The client stays open until the file is complete. A second one could not read a password from a pipe.

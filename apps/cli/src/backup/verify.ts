@@ -16,10 +16,11 @@ export async function verifyCommand(
   const { terminal } = context;
   const found = await verifyBackup(resolve(terminal.cwd, file), backupOptions(terminal, file));
   await print(terminal.stdout, output === "json" ? formatJson(found) : format(found));
-  if (found.hasUnwantedOmissions) {
+  if (found.hasUnwantedOmissions || found.warnings.length > 0) {
+    const flaw = found.hasUnwantedOmissions ? "omits data" : "may lack acknowledged writes";
     await print(
       terminal.stderr,
-      "dt: the file is intact and can be restored, but it omits data; take a new backup with dt backup save\n",
+      `dt: the file is intact and can be restored, but it ${flaw}; take a new backup with dt backup save\n`,
     );
     context.exitCode = CliExit.failed;
   }

@@ -95,9 +95,14 @@ async function findGroups(
     });
   const known = others.filter(({ isKnown }) => isKnown);
   const names = topics.map(([name]) => name);
-  const chosen = chooseGroups(known, names, wanted);
   const unknown = others
     .filter(({ isKnown }) => !isKnown)
     .map(({ groupId, kind, topic }) => ({ groupId, kind, topic, reason: UNKNOWN_GROUP }));
+  const chosen = chooseGroups(
+    known,
+    names,
+    wanted,
+    unknown.map(({ groupId }) => groupId),
+  );
   return { groups: chosen.groups, leftOut: [...chosen.leftOut, ...unknown] };
 }

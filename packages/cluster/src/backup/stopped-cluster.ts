@@ -41,12 +41,13 @@ interface Candidate {
 /**
  * Saves each selected group from the directory with the most up-to-date log, without modifying any
  * directory. Rejects with DT_LOG_IN_USE if a node is running, DT_SERVER_ARGUMENT if the directories do
- * not belong together, or DT_MQ_TOPIC_UNKNOWN.
+ * not belong together, or DT_MQ_TOPIC_UNKNOWN. With `failsOnLoss`, a group that may lack acknowledged writes counts as failed.
  */
 export async function saveStopped(
   writer: BackupWriter,
   paths: readonly string[],
   wanted: WantedGroups,
+  failsOnLoss: boolean = false,
 ): Promise<SavedCluster> {
   const views: ReadOnlyView[] = [];
   const nodes: StoppedNode[] = [];
@@ -57,7 +58,7 @@ export async function saveStopped(
       nodes.forEach((other) => checkSameCluster(other.data, view.data));
       nodes.push({ data: view.data, groupIds: new Set(await view.data.groups()) });
     }
-    return await new StoppedCluster(writer, nodes, wanted).save();
+    return await new StoppedCluster(writer, nodes, wanted, failsOnLoss).save();
   } finally {
     await Promise.all(views.map((view) => view.close()));
   }
@@ -82,24 +83,33 @@ class StoppedCluster {
   readonly #writer: BackupWriter;
   readonly #nodes: readonly StoppedNode[];
   readonly #wanted: WantedGroups;
+  readonly #failsOnLoss: boolean;
   readonly #warnings: GroupWarning[] = [];
   /** The groups whose latest state is missing, although a replica may have it. */
   readonly #failed = new Set<number>();
 
-  constructor(writer: BackupWriter, nodes: readonly StoppedNode[], wanted: WantedGroups) {
+  constructor(
+    writer: BackupWriter,
+    nodes: readonly StoppedNode[],
+    wanted: WantedGroups,
+    failsOnLoss: boolean,
+  ) {
+    this.#failsOnLoss = failsOnLoss;
     this.#writer = writer;
     this.#nodes = nodes;
     this.#wanted = wanted;
   }
 
   async save(): Promise<SavedCluster> {
-    let entries: ReadonlyMap<number, GroupEntry> = new Map();
+    const stored = new Set(this.#nodes.flatMap(({ groupIds }) => [...groupIds]));
+    let strayIds: number[] = [];
     let others: ChosenGroups<ReturnType<typeof toGroup>> = { groups: [], leftOut: [] };
     const first = await this.#saveGroup(this.#configGroup(), ({ stateMachine }) => {
-      entries = groupsIn((stateMachine as KvStateMachine).directory);
+      const entries = groupsIn((stateMachine as KvStateMachine).directory);
+      strayIds = [...stored].filter((id) => id !== CONFIG_GROUP_ID && !entries.has(id));
       const all = Array.from(entries, toGroup).toSorted((a, b) => a.groupId - b.groupId);
       const topics = all.map(({ topic }) => topic);
-      others = chooseGroups(all, topics, this.#wanted);
+      others = chooseGroups(all, topics, this.#wanted, strayIds);
       return others.groups.length > 0;
     });
     if (first === null) {
@@ -120,10 +130,8 @@ class StoppedCluster {
         groups.push(reportGroup(group, group.withLog, written));
       }
     }
-    for (const groupId of new Set(this.#nodes.flatMap(({ groupIds }) => [...groupIds]))) {
-      if (groupId !== CONFIG_GROUP_ID && !entries.has(groupId)) {
-        leftOut.push({ ...nameGroup(groupId, undefined), reason: UNKNOWN_GROUP });
-      }
+    for (const groupId of strayIds) {
+      leftOut.push({ ...nameGroup(groupId, undefined), reason: UNKNOWN_GROUP });
     }
     const failed = Array.from(this.#failed, (groupId) => ({
       groupId,
@@ -197,7 +205,7 @@ class StoppedCluster {
         if (warning !== undefined) {
           this.#warnings.push({ groupId, message: warning });
         }
-        if (backup.hasGap === true) {
+        if (backup.hasGap === true || (this.#failsOnLoss && warning !== undefined)) {
           this.#failed.add(groupId);
         }
         return written;

@@ -1,4 +1,5 @@
-import { PARTITION_KIND } from "../metadata/names.ts";
+import { argumentError } from "../errors.ts";
+import { BUILT_IN_KINDS, PARTITION_KIND } from "../metadata/names.ts";
 import { requireQueue, type OfflineOptions } from "../recovery/offline-kinds.ts";
 import type { NamedGroup, LeftOut } from "./omissions.ts";
 
@@ -19,16 +20,32 @@ export interface ChosenGroups<G extends NamedGroup> {
 const ALL_TOPICS = "all";
 const NO_TOPICS = "none";
 
-/** Applies `without` and `messages`. Throws DT_MQ_TOPIC_UNKNOWN for a name that is not among `topics`. */
+/**
+ * Applies `without` and `messages`. Throws DT_MQ_TOPIC_UNKNOWN for a name that is not among `topics`, and DT_SERVER_ARGUMENT for an
+ * unknown group or kind. `strayIds` are the groups that have replicas, but are not in the cluster metadata.
+ */
 export function chooseGroups<G extends NamedGroup>(
   all: readonly G[],
   topics: readonly (string | null)[],
   wanted: WantedGroups,
+  strayIds: readonly number[],
 ): ChosenGroups<G> {
   const { without = [], messages = [ALL_TOPICS] } = wanted;
   const unknown = messages.find((name) => ![ALL_TOPICS, NO_TOPICS, ...topics].includes(name));
   if (unknown !== undefined) {
     throw requireQueue(wanted).unknownTopic(unknown);
+  }
+  const names = [...all.flatMap(({ groupId, kind }) => [groupId, kind]), ...strayIds];
+  const known = new Set([
+    ...names.map(String),
+    ...BUILT_IN_KINDS,
+    ...Object.keys(wanted.kinds ?? {}),
+  ]);
+  const mistaken = without.find((each) => !known.has(String(each)));
+  if (mistaken !== undefined) {
+    throw argumentError(
+      `cannot exclude ${JSON.stringify(mistaken)}: it is not the id or kind of a group other than the config group`,
+    );
   }
   const isExcluded = ({ groupId, kind }: G): boolean =>
     without.some((each) => String(each) === String(groupId) || each === kind);
