@@ -28,9 +28,9 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
     "orders --partition 1 --before 0",
     /^trim orders partition 1 before offset 0$/u,
   ],
+  ["mq queue set", "orders mail --concurrency 2", /^queue orders mail .*"concurrency":2/u],
   ["mq queue pause", "orders mail", /^queue orders mail \{"isPaused":true\}$/u],
   ["mq queue resume", "orders mail", /^queue orders mail \{"isPaused":false\}$/u],
-  ["mq queue set", "orders mail --concurrency 2", /^queue orders mail .*"concurrency":2/u],
   ["mq job remove", "orders --at 0/1 --queue mail", /^delete-jobs orders removed the job/u],
   ["mq job abort", "orders c --queue mail", /^delete-jobs orders aborted a job of mail$/u],
   ["mq queue drain", "orders mail", /^delete-jobs orders drained the .* jobs of mail$/u],
@@ -50,7 +50,7 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
 ];
 
 const BEFORE: Readonly<Record<string, readonly string[]>> = {
-  "mq queue pause": ["a", "b", "c"].map(
+  "mq queue set": ["a", "b", "c"].map(
     (id) => `mq job add orders x --queue mail --key k --id ${id} --delay 1h`,
   ),
   "mq group delete": ["mq seek readers orders --to earliest"],

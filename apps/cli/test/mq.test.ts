@@ -3,8 +3,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text as textIn } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
+import { MqClient } from "@dt/mq";
+import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
+import { OldestStart } from "../src/mq/consume.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { DT, dt as run, DtProcess, type Finished, type RunOptions } from "./run-dt.kit.ts";
 
@@ -40,6 +43,35 @@ it("creates a topic, and prints the messages that were sent", async () => {
     (await dt(["topic", "trim", "orders", "--partition", "0", "--before", "5000"])).stdout,
   ).toBe("partition 0 starts at offset 5000\n");
   expect((await dt(["consume", "orders"])).stdout).toBe("line 4999\n");
+});
+
+it("controls only a queue that exists, which dt mq queue set can create", async () => {
+  await dt(["topic", "create", "unworked"]);
+  for (const command of ["pause", "resume", "drain", "delete"]) {
+    expect((await dt(["queue", command, "unworked", "mial"])).code).toBe(CliExit.notFound);
+  }
+  expect((await dt(["queue", "list", "unworked"])).stdout).not.toContain("mial");
+  await dt(["queue", "set", "unworked", "mail"]);
+  expect((await dt(["queue", "pause", "unworked", "mail"])).stdout).toContain("paused");
+});
+
+it("skips a trim that races the start of a consumer, but not a later one", async () => {
+  await dt(["topic", "create", "raced"]);
+  await dt(["produce", "raced"], { stdin: "a\nb\nc" });
+  await using raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 60_000 });
+  await dt(["topic", "trim", "raced", "--partition", "0", "--before", "2"]);
+  const start = new OldestStart();
+  // The lookup of the oldest message found offset 0 before the trim.
+  using consumer = new MqClient(raft).consumer("raced", {
+    from: { offset: 0 },
+    onSkipped: start.onSkipped,
+  });
+  const { value: messages = [] } = await consumer.batches()[Symbol.asyncIterator]().next();
+  expect(messages).toMatchObject([{ offset: 2 }]);
+  start.note(messages);
+  expect(() => start.onSkipped({ topic: "raced", partition: 0, offset: 3, nextOffset: 4 })).toThrow(
+    "DT_MQ_OFFSET_TRIMMED",
+  );
 });
 
 it("accepts its own JSON output as input, byte for byte", async () => {

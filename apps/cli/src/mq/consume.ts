@@ -1,4 +1,10 @@
-import { type MqClient, type Consumer, type SeekTarget } from "@dt/mq";
+import {
+  MqError,
+  type MqClient,
+  type Consumer,
+  type SeekTarget,
+  type SkippedMessages,
+} from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import { timestampOf } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
@@ -28,6 +34,21 @@ export interface TailOptions extends ConnectOptions {
 
 const GAP_CHECK_MS = 100;
 
+/** Moves a start at the oldest remaining message if a trim follows its lookup. A gap after a printed message is still an error. */
+export class OldestStart {
+  readonly #begun = new Set<number>();
+
+  readonly onSkipped = ({ nextOffset, ...position }: SkippedMessages): void => {
+    if (this.#begun.has(position.partition)) {
+      throw new MqError({ code: "DT_MQ_OFFSET_TRIMMED", ...position, startOffset: nextOffset });
+    }
+  };
+
+  note(messages: readonly { readonly partition: number }[]): void {
+    messages.forEach(({ partition }) => this.#begun.add(partition));
+  }
+}
+
 export function parseFrom(text: string): From {
   if (text === "earliest" || text === "latest") {
     return text;
@@ -55,17 +76,22 @@ export function consume(
     }
     const partitions = partition === undefined ? {} : { partitions: [partition] };
     const onError = follow ? reportRetries(context.terminal.stderr) : failOnOutage;
-    using consumer = mq.consumer(topic, { from, onError, ...partitions });
+    const start = new OldestStart();
+    const isOldest = typeof from === "string" ? from === "earliest" : "timestampMs" in from;
+    const skips = isOldest ? { onSkipped: start.onSkipped } : {};
+    using consumer = mq.consumer(topic, { from, onError, ...partitions, ...skips });
     await consumer.open();
     // Stop at the current end, and ignore messages that arrive later.
     const ends = follow ? [] : (await mq.describe(topic)).map(({ nextOffset }) => nextOffset);
-    await printMessages(context, consumer, ends, count, output);
+    await printMessages(context, consumer, start, ends, count, output);
   });
 }
 
 export function tail(context: CliContext, topic: string, options: TailOptions): Promise<void> {
   return withMq(context, options, true, async (mq) => {
-    using consumer = mq.consumer(topic, { onError: reportRetries(context.terminal.stderr) });
+    const start = new OldestStart();
+    const onError = reportRetries(context.terminal.stderr);
+    using consumer = mq.consumer(topic, { onError, onSkipped: start.onSkipped });
     const partitions = await mq.describe(topic);
     await Promise.all(
       partitions.map(({ startOffset, nextOffset }, partition) => {
@@ -73,7 +99,7 @@ export function tail(context: CliContext, topic: string, options: TailOptions): 
         return consumer.seek({ offset }, { partition });
       }),
     );
-    await printMessages(context, consumer, [], Infinity, options.output);
+    await printMessages(context, consumer, start, [], Infinity, options.output);
   });
 }
 
@@ -81,6 +107,7 @@ export function tail(context: CliContext, topic: string, options: TailOptions): 
 async function printMessages(
   { terminal }: CliContext,
   consumer: Consumer,
+  start: OldestStart,
   ends: readonly number[],
   count: number,
   output: "raw" | "json",
@@ -99,6 +126,7 @@ async function printMessages(
       const messages = all
         .filter(({ partition, offset }) => ends.length === 0 || offset < (ends[partition] ?? 0))
         .slice(0, left);
+      start.note(messages);
       left -= messages.length;
       const bytes = messages.flatMap((message) => formatMessage(message, output));
       await print(terminal.stdout, Buffer.concat(bytes));

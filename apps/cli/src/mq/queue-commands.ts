@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
+import { CliExit } from "../exit-code.ts";
 import { formatTable, printOutput } from "../output.ts";
 import { parsePause } from "../amount.ts";
 import { registerQueueControl } from "./queue-control.ts";
@@ -98,4 +99,7 @@ async function deleteQueue(
     { topic, queue, isDeleted },
     () => `${isDeleted ? "deleted" : "no such queue:"} ${queue}\n`,
   );
+  if (!isDeleted) {
+    context.exitCode = CliExit.notFound;
+  }
 }

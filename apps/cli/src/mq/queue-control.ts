@@ -37,7 +37,10 @@ export function registerQueueControl(
       .action(async (topic: string, queueName: string, options: T) => {
         const status = await withMq(context, options, change === undefined, async (mq) => {
           const queue = mq.queue(topic, queueName);
-          await (change?.(queue, options) ?? checkQueue(mq, topic, queueName));
+          if (name !== "set") {
+            await checkQueue(mq, topic, queueName, change !== undefined);
+          }
+          await change?.(queue, options);
           return queue.status();
         });
         await printOutput(context, options, status, () => formatStatus(status));
@@ -75,9 +78,10 @@ export function registerQueueControl(
         .default(["waiting"]),
     )
     .action(async (topic: string, queue: string, options: DrainOptions) => {
-      const count = await withMq(context, options, false, (mq) =>
-        mq.queue(topic, queue).drain(options.state),
-      );
+      const count = await withMq(context, options, false, async (mq) => {
+        await checkQueue(mq, topic, queue, true);
+        return mq.queue(topic, queue).drain(options.state);
+      });
       await printOutput(
         context,
         options,

@@ -13,13 +13,23 @@ export function withMq<T>(
   return withClient(context, options, (raft) => use(new MqClient(raft)), { isRead });
 }
 
-/** Every message is a waiting job of a queue that does not exist yet, so a misspelled name would appear to work. */
-export async function checkQueue(mq: MqClient, topic: string, queue: string): Promise<void> {
+/**
+ * Every message is a waiting job of a queue that does not exist yet, so a misspelled name would appear to work.
+ * Unless `mustExist` is set, any name is accepted for a topic without queues.
+ */
+export async function checkQueue(
+  mq: MqClient,
+  topic: string,
+  queue: string,
+  mustExist: boolean = false,
+): Promise<void> {
   const names = (await mq.describeQueues(topic))
     .map((each) => each.queue)
     .filter((name) => name !== "(no worker yet)");
-  if (names.length > 0 && !names.includes(queue)) {
-    const message = `the topic has no queue ${JSON.stringify(queue)}, only ${names.join(", ")}`;
+  if ((mustExist || names.length > 0) && !names.includes(queue)) {
+    const others = names.length > 0 ? `, only ${names.join(", ")}` : "";
+    const advice = mustExist ? "; dt mq queue set creates a queue before its first worker" : "";
+    const message = `the topic has no queue ${JSON.stringify(queue)}${others}${advice}`;
     throw new CliError({ code: "DT_CLI_NO_JOB", message });
   }
 }
