@@ -167,3 +167,13 @@ it("shows and revokes a byte prefix", async () => {
   expect(await run("root", "auth revoke proxy /apisix --group 7")).toBe("done\n");
   expect(await run("root", "auth role")).not.toContain("apisix");
 });
+
+it("gives a role to a login that does not exist only with --force", async () => {
+  for (const user of ["scram:alcie", "token:alice", "sram:alice"]) {
+    expect(await run("root", `auth user ${user} --add late`)).toMatch(/^3 .*--force/u);
+  }
+  expect(await run("root", "auth user")).not.toContain("late");
+  expect(await run("root", "auth user mtls:anyone --add late")).toBe("done\n");
+  expect(await run("root", "auth user scram:bob --add late --force")).toBe("done\n");
+  expect(await run("root", "auth user scram:bob --remove late")).toBe("done\n");
+});

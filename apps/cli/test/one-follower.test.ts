@@ -253,7 +253,7 @@ test("dt rpc replay", async () => {
 test("dt auth and dt audit", async () => {
   await run(`
     auth grant dev read app
-    auth user scram:bob --add dev
+    auth user scram:bob --add dev --force
     auth role dev
     auth quota app --keys 100
     auth enable

@@ -35,6 +35,7 @@ interface QuotaOptions extends GroupOptions {
 interface UserOptions extends AdminCommandOptions {
   readonly add: readonly string[];
   readonly remove: readonly string[];
+  readonly force: boolean;
 }
 
 const ROLE = new Argument("<role>", "role name; the first grant creates the role");
@@ -72,6 +73,7 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
       splitList,
       [],
     )
+    .option("--force", "add roles although the user or token does not exist yet", false)
     .action((user: string | undefined, options: UserOptions) =>
       userCommand(context, user, options),
     );
@@ -112,7 +114,7 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
           revokeBytePrefix(acl, role, prefix, options),
       );
       if (!isChanged) {
-        await notRevoked(
+        await notFound(
           context,
           `role ${role} has no permission on exactly ${prefix || "/"}; list them with dt auth role`,
         );
@@ -162,8 +164,8 @@ async function changeEach(
   return revision > 0;
 }
 
-/** A mistyped revocation leaves the access in place, so it must not look like a success. */
-async function notRevoked(context: CliContext, reason: string): Promise<void> {
+/** A mistyped name leaves the access as it was, so it must not look like a success. */
+async function notFound(context: CliContext, reason: string): Promise<void> {
   await print(context.terminal.stderr, `dt: ${reason}\n`);
   context.exitCode = CliExit.notFound;
 }
@@ -222,10 +224,22 @@ async function userCommand(
   }
   // A role may be assigned before its first grant, so an unknown role is not an error.
   const rules = await readRules(context, options);
+  if (add.length > 0 && !options.force) {
+    const { lacksLogin } = await withCluster(context, options, true, (client) =>
+      new ClusterAcl(client).canI({ right: "read", key: "", user }),
+    );
+    if (lacksLogin) {
+      await notFound(
+        context,
+        `${user} is not in the leader's users or tokens file, and nothing was changed; check the name, or pass --force for a login that you have just added or will add`,
+      );
+      return;
+    }
+  }
   await change(context, options, (acl) => acl.assign(user, add, remove));
   const held = rules.users.find(({ name }) => name === user)?.roles ?? [];
   for (const role of remove.filter((removed) => !held.includes(removed))) {
-    await notRevoked(
+    await notFound(
       context,
       `${user} did not have the role ${role}; list the users with dt auth user`,
     );
@@ -290,7 +304,7 @@ async function canI(
   await printOutput(
     context,
     options,
-    response,
+    { isAllowed, user: response.user, reason },
     () => `${isAllowed ? "yes" : "no"}: ${response.user}: ${reason}\n`,
   );
   if (!isAllowed) {

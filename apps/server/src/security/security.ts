@@ -64,6 +64,15 @@ export class Security {
     return this.#config.auth === null || this.#named.admins.has(`${kind}:${name}`);
   }
 
+  /** Any name can be in a certificate. A node without logins cannot tell which ones it will get. */
+  lacksLogin(user: string): boolean {
+    const logins = identitySet([
+      ...this.userNames.map((name) => `scram:${name}`),
+      ...this.#contents.tokens.map(({ name }) => `token:${name}`),
+    ]);
+    return this.#config.auth !== null && !/^(?:mtls|anonymous):/u.test(user) && !logins.has(user);
+  }
+
   get allowStalePermissions(): boolean {
     return this.#config.auth?.allowStalePermissions === true;
   }
