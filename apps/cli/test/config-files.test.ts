@@ -244,7 +244,7 @@ pool: 5
       "application-prod.properties": "db.password=hunter2",
     });
     await config("secret late db/password");
-    expect((await config("get late/prod")).stdout).toBe("db.password: ******\n");
+    expect((await config("get late/prod")).stderr).toContain("db.password is secret");
     await config("draft late/new db/password=hunter3");
     expect((await config("diff late/new")).stdout).toBe("+ db/password: ******\n");
     // The copy is for logins that may not read the parent.

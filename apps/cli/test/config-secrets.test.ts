@@ -44,10 +44,26 @@ it.for([
   "import repo --prefix next --dry-run",
   "promote pay/prod far/away/copy --dry-run",
 ])("dt config %s masks other spellings, and the keys of related namespaces", async (line) => {
-  const { stdout, stderr } = await config(line);
+  const { stdout, stderr } = await config(line, line.startsWith("get"));
   expect(stdout).toContain("******");
   expect(stdout + stderr).not.toContain("hunter");
   expect((await config(`${line} --reveal`)).stdout).toContain("hunter");
+});
+
+it("prints no listing with masks to a pipe", async () => {
+  expect(await config("get pay")).toMatchObject({ code: 2, stdout: "" });
+});
+
+it("exports the keys of releases and drafts with secrets only to a file, or with --reveal", async () => {
+  const run = (line: string): Promise<Finished> =>
+    dt(["kv", "export", ...line.split(" ")], { cwd, env: { DT_ENDPOINTS: cluster.endpoints } });
+  for (const prefix of ["/", "config/staging/pay/dev", "config/pay/prod/draft"]) {
+    expect(await run(`- --prefix ${prefix}`)).toMatchObject({ code: 2, stdout: "" });
+    expect((await run(`- --prefix ${prefix} --reveal`)).stdout).toContain("hunter");
+  }
+  expect((await run("exported")).code).toBe(0);
+  await config("draft harmless port=80");
+  expect((await run("- --prefix config/harmless")).stdout).toContain("port");
 });
 
 it("stores only the marks of the namespace and its parent", async () => {
@@ -97,7 +113,7 @@ it("withholds a secret after promotions", async () => {
   await config("publish lab/web");
   await config("promote lab/web qa/web");
   await config("promote qa/web live/web");
-  expect((await config("get live/web")).stdout).toBe("queue/name: ******\n");
+  expect((await config("get live/web", true)).stdout).toBe("queue/name: ******\n");
   expect(await config("export live/web")).toMatchObject({ code: 2, stdout: "" });
 });
 
@@ -107,6 +123,6 @@ it("withholds a secret that 0.6.0 has stored as inherited", async () => {
   await using kv = await connect(cluster.endpoints, { timeoutMs: 60_000 });
   const policy = { format: 1, secrets: ["a"], inherited: ["a"], schema: null };
   await kv.put("config/copy/releases/policy", JSON.stringify(policy));
-  expect((await config("get copy")).stdout).toBe("a: ******\n");
+  expect((await config("get copy", true)).stdout).toBe("a: ******\n");
   expect(await config("get copy a")).toMatchObject({ code: 2, stdout: "" });
 });

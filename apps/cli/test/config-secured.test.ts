@@ -144,7 +144,7 @@ it("warns a login that cannot read the marks of application, and audits the secr
   await run("root", "auth grant team read config/application/releases/policy");
   for (const line of lines) {
     const { stdout, stderr } = await finish("ci", line);
-    expect(stdout + stderr).toContain("******");
+    expect(stdout + stderr).toContain(line.includes(" get ") ? "is secret" : "******");
     expect(stdout + stderr).not.toMatch(/hunter|lacks/u);
   }
   const audit = () => run("root", "audit --action reveal --target team/pay");

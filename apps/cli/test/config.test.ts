@@ -229,10 +229,10 @@ it("masks secret values in all output until they are revealed", async () => {
       const { stdout, stderr } = await config(...line.split(" "), "-o", format);
       expect(`${line}: ${stdout}${stderr}`).not.toContain("hunter");
       // A program would take a mask for the value.
-      expect(stdout === "").toBe(line.startsWith("get") && format === "json");
+      expect(stdout === "").toBe(line.startsWith("get"));
     }
   }
-  expect(await out("get", "vault")).toBe("db/password: ******\ndb2: open\nport: ******\n");
+  expect(await out("get", "vault", "db2")).toBe("open");
   expect(await config("get", "vault", "db/password")).toMatchObject({ code: 2, stdout: "" });
   expect(await out("get", "vault", "db/password", "--reveal")).toBe("hunter2");
   expect(await out("diff", "vault", "1", "2", "--reveal")).toContain("- db/password: hunter1\n");

@@ -103,7 +103,8 @@ export async function showValues(
       kind: "setting",
     });
   }
-  if (hidden.size > 0 && (options.output === "json" || single instanceof Buffer)) {
+  const isListing = options.output !== "json" && !(single instanceof Buffer);
+  if (hidden.size > 0 && !(isListing && terminal.stdout.isTTY === true)) {
     // A program would take the mask for the value.
     const what =
       hidden.size === 1

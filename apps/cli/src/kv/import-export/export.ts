@@ -1,7 +1,7 @@
 import { chmod, mkdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { KvClient, KvNode } from "@dt/kv";
-import { leafOf } from "@dt/kv/internal";
+import { leafOf, namespaceWithSecrets } from "@dt/kv/internal";
 import {
   buildTree,
   countLeaves,
@@ -10,7 +10,7 @@ import {
   writeTree,
   type TreeFormat,
 } from "@dt/server/internal";
-import { CliError, fileError } from "../../cli-error.ts";
+import { CliError, fileError, usageError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
@@ -24,6 +24,7 @@ interface ExportOptions extends ConnectOptions {
   readonly prefix: string;
   readonly format?: TreeFormat;
   readonly includeLeased: boolean;
+  readonly reveal: boolean;
   readonly output: OutputFormat;
 }
 
@@ -44,14 +45,23 @@ export async function exportTree(
   const { tree, isOneRevision, leased } = await withTreeToRead(
     context,
     options,
-    (store) =>
-      readStore(
+    async (store) => {
+      const read = await readStore(
         store,
         prefix,
         problems,
         (total) => startProgress(terminal.stderr, "export", total),
         options.includeLeased,
-      ),
+      );
+      const isPrinted = directory === STDOUT && !options.reveal;
+      const namespace = isPrinted ? await namespaceWithSecrets(store, read.nodes) : null;
+      if (namespace !== null) {
+        throw usageError(
+          `the export may contain secret values of namespace ${namespace}: export to a directory, or pass --reveal to print them`,
+        );
+      }
+      return read;
+    },
     { isLong: true },
   );
   const text = writeTree(tree, format, problems);
@@ -78,6 +88,8 @@ export async function exportTree(
 
 interface ReadTree {
   readonly tree: Tree;
+  /** What was read, by key. */
+  readonly nodes: ReadonlyMap<string, KvNode>;
   /** The keys that were left out because they belong to a lease. */
   readonly leased: readonly string[];
   /** False if, in every attempt, the first page's revision was compacted before the last page was read. */
@@ -102,10 +114,15 @@ export async function readStore(
       message:
         "the key belongs to a lease, and a document cannot hold leases; pass --include-leased to export its value",
     });
-    return { tree: null, leased: [], isOneRevision: true };
+    return { tree: null, nodes: new Map(), leased: [], isOneRevision: true };
   }
   if (root.kind === "value") {
-    return { tree: leafOf(root.value), leased: [], isOneRevision: true };
+    return {
+      tree: leafOf(root.value),
+      nodes: new Map([[prefix, root]]),
+      leased: [],
+      isOneRevision: true,
+    };
   }
   for (let attempt = 1; ; attempt++) {
     const { nodes, isOneRevision } = await listAll(store, prefix, start);
@@ -117,7 +134,12 @@ export async function readStore(
       const permanent = [...nodes]
         .filter(([key]) => !leased.has(key))
         .map(([key, node]) => ({ key, value: node.kind === "value" ? node.value : null }));
-      return { tree: buildTree(permanent, prefix, problems), leased: [...leased], isOneRevision };
+      return {
+        tree: buildTree(permanent, prefix, problems),
+        nodes,
+        leased: [...leased],
+        isOneRevision,
+      };
     }
   }
 }
