@@ -24,11 +24,15 @@ export function checkDrained(
     : null;
 }
 
-/** Returns an error if a group needs the nodes for its quorum. Ignores groups with one replica, which no wait would help. */
+/**
+ * Returns an error if a group needs the nodes for its quorum. Other drained nodes count as absent, because they may be stopped
+ * at any time. Ignores groups with one replica, which no wait would help.
+ */
 export function checkQuorums(
-  { groups }: ClusterStatus,
+  { nodes: all, groups }: ClusterStatus,
   ids: readonly number[],
 ): ServerError | null {
+  const absent = [...ids, ...all.flatMap(({ nodeId, isDrained }) => (isDrained ? nodeId : []))];
   const config = groups.slice(0, 1);
   const groupIds = groups.flatMap((group) => {
     const { groupId, state, voters, nodes } = group;
@@ -40,7 +44,7 @@ export function checkQuorums(
       .flatMap((row) => row.nodes)
       .filter(({ nodeId }) => !voters.includes(nodeId));
     const up = [...nodes, ...others].flatMap(({ nodeId, phase, isCutOff }) =>
-      phase === "running" && !isCutOff && !ids.includes(nodeId) ? nodeId : [],
+      phase === "running" && !isCutOff && !absent.includes(nodeId) ? nodeId : [],
     );
     return (sparesWith([...config, group], new Set(up)).get(groupId) ?? 0) < 0 ? groupId : [];
   });
