@@ -3,7 +3,9 @@ import { Readable } from "node:stream";
 import { test } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../command/numbers.ts";
 import { KvStateMachine } from "../state-machine.ts";
+import { toByteKey } from "../store/byte-key.ts";
 import { DEFAULT_LIMITS } from "../store/history/history-limits.ts";
+import { isUnchangedBeforeFloor } from "../store/history/unchanged-keys.ts";
 import { moveRevisions, surveyTree } from "./revisions.ts";
 
 /** Sets 7 revisions and leaves the other limits unchanged. */
@@ -94,6 +96,28 @@ test("the golden snapshot of feature level 5 keeps the revision and the lease of
     Array.from(machine.tree.leases.all(), ({ ttlMs, isRenewable }) => [ttlMs, isRenewable]),
     [[60_000, false]],
   );
+});
+
+test("the golden snapshot of feature level 7 lists the deletes before a flat store's history", async () => {
+  // Revision 2 created `quiet`, 3 created `gone`, and 4 deleted it. The history has only revision 6.
+  const golden =
+    "44544b5600010000000000000000000608000000000028000000000000000600000000000000060000000000000001000000000000000000000000001000000a000000000010000000000000000200000000000000020b000400000010676f6e650000000000000004000000000000000401000400000029627573790000000000000005000000000000000600000000000000020000000000000004000000000000000576010005000000297175696574000000000000000200000000000000020000000000000001000000000000000100000000000000017603000000000018000000000000000600000000000000060000000000000001040004000000396275737900000000000000050000000000000005000000000000000100000000000000040000000000000004760000000000000000000000000000000500000000000000000244544b56000100000000000000000000000000000000000000";
+  const machine = KvStateMachine.flat();
+  await machine.restoreSnapshot(Readable.from([Buffer.from(golden, "hex")]), 7);
+  const resumes = (key: string, from: number): boolean =>
+    isUnchangedBeforeFloor(machine.tree, toByteKey(key), false, from);
+  assert.deepEqual(
+    [resumes("quiet", 3), resumes("gone", 4), resumes("gone", 5)],
+    [true, false, true],
+  );
+
+  const snapshot = machine.takeSnapshot(7);
+  let written = "";
+  for (let chunk; (chunk = snapshot.next(1 << 16)) !== null;) {
+    written += Buffer.from(chunk).toString("hex");
+  }
+  snapshot.close();
+  assert.equal(written, golden);
 });
 
 test.for([
