@@ -44,9 +44,7 @@ it(
     // No node runs at this address, so the new member cannot catch up.
     const halfway = await dt("cluster", "add", `3=[${HOST}]:${other}`, "--timeout", "5000");
     expect(halfway.code).toBe(CliExit.failed);
-    expect(halfway.stderr).toContain("node 3 has not caught up and remains a non-voting observer");
-    expect(halfway.stderr).toContain("dt cluster remove 3");
-    expect(await dt("cluster", "remove", "3")).toMatchObject({ code: CliExit.ok, stderr: "" });
+    expect(halfway.stderr).toContain("node 3 does not respond, and was not added");
     server.kill("SIGTERM");
     await server.exit;
   },

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
 import {
   checkAddresses,
+  connectToNode,
   formatAddress,
   invalidMembers,
   type TimeLimit,
@@ -111,6 +112,12 @@ function change(
     if (!force) {
       await checkTarget(client, before, target, time);
     }
+    // `change` lists every observer, also one that is down.
+    const added = target.observers.filter(({ nodeId }) =>
+      only.length > 0
+        ? only.includes(nodeId)
+        : !membersOf(before).some((each) => each.nodeId === nodeId),
+    );
     const timeoutMs = time.leftMs();
     try {
       await new RaftAdmin(client, CONFIG_GROUP_ID).changeMembers(target, {
@@ -118,25 +125,17 @@ function change(
         only,
         timeoutMs,
       });
+      for (const observer of force ? [] : added) {
+        await untilReplicated(client, observer.nodeId, time);
+      }
     } catch (error) {
       const isUnknown = isCallError(error) && error.mayHaveExecuted;
       context.advice =
-        (await adviceOnHalfway(client, target, time)) ?? (isUnknown ? ADVICE_ON_UNKNOWN : null);
+        (await undoJoining(client, [...target.voters, ...added], membersOf(before))) ??
+        (isUnknown ? ADVICE_ON_UNKNOWN : null);
       throw error;
     }
     if (!force) {
-      // `change` lists every observer, also one that is down.
-      const added = target.observers.filter(({ nodeId }) =>
-        only.length > 0
-          ? only.includes(nodeId)
-          : !membersOf(before).some((each) => each.nodeId === nodeId),
-      );
-      for (const observer of added) {
-        await untilReplicated(client, observer.nodeId, time).catch((error: unknown) => {
-          context.advice = adviceOnLate(observer.nodeId, formatAddress(observer));
-          throw error;
-        });
-      }
       await widen(context, options, client);
     }
     return viewAfterwards(context.terminal, () => viewMembers(client, time));
@@ -230,27 +229,49 @@ async function show(
 }
 
 /**
- * A node that does not catch up in time remains an observer. Returns null if there is none, or if
- * the leader is unreachable.
+ * Cleans up after a failed change, and returns the advice. It removes the observers that the change has added and that do not
+ * respond, and keeps their ids usable. An observer that responds may be catching up, so it stays. Returns null if none of
+ * `joining` is an observer, or if the leader is unreachable.
  */
-async function adviceOnHalfway(
+export async function undoJoining(
   client: RaftClient,
-  { voters }: MemberTarget,
-  time: TimeLimit,
+  joining: readonly Member[],
+  before: readonly { readonly nodeId: number }[],
 ): Promise<string | null> {
-  const view = await viewMembers(client, time).catch(() => null);
-  const halfway = view?.members.find(
-    ({ nodeId, nextRole }) =>
-      nextRole === "observer" && voters.some((voter) => voter.nodeId === nodeId),
-  );
-  return halfway === undefined ? null : adviceOnLate(halfway.nodeId, halfway.address);
+  const admin = new RaftAdmin(client, CONFIG_GROUP_ID);
+  const view = await admin.status({ timeoutMs: UNDO_MS }).then(describeMembers, () => null);
+  if (view === null) {
+    return null;
+  }
+  const advice: string[] = [];
+  for (const node of joining) {
+    const { nodeId } = node;
+    const row = view.members.find((each) => each.nodeId === nodeId);
+    if (row?.nextRole !== "observer") {
+      continue;
+    }
+    const isDead =
+      !before.some((each) => each.nodeId === nodeId) &&
+      (row.matchIndex ?? 0) === 0 &&
+      !(await succeeds(connectToNode(client, node, UNDO_MS)));
+    const { voters, observers } = targetNow(view);
+    const target = { voters, observers: observers.filter((each) => each.nodeId !== nodeId) };
+    const undo = { only: [nodeId], isUndo: true, timeoutMs: UNDO_MS };
+    const check = `Check that it is running at ${formatAddress(node)} with cluster.join.`;
+    advice.push(
+      isDead && (await succeeds(admin.changeMembers(target, undo)))
+        ? `node ${nodeId} does not respond, and was not added. ${check}\n  Then rerun the command`
+        : `node ${nodeId} has not caught up and remains a non-voting observer. ${check}\n` +
+            `  Then rerun the command to resume, or remove the node: dt cluster remove ${nodeId}`,
+    );
+  }
+  return advice.join("\n  ") || null;
 }
 
-/** Returns the hint for a node that did not catch up in time to become a voter. */
-export function adviceOnLate(nodeId: number, address: string): string {
-  return (
-    `node ${nodeId} has not caught up and remains a non-voting observer. Check that it is running at ${address} with cluster.join.\n` +
-    `  Then rerun the command to resume, or remove the node: dt cluster remove ${nodeId}`
+function succeeds(work: Promise<unknown>): Promise<boolean> {
+  return work.then(
+    () => true,
+    () => false,
   );
 }
 
@@ -303,6 +324,9 @@ const ADVICE_ON_UNKNOWN =
 const STATUS_TIMEOUT_MS = 500;
 
 const PAUSE_MS = 100;
+
+/** The time for each step of an undo, which follows the command's timeout. */
+const UNDO_MS = 3000;
 
 const HEAD = ["node", "address", "role", "log", "leader"];
 

@@ -25,6 +25,7 @@ const CHANGE_MEMBERS_RULES: OptionRules<ChangeMembersOptions> = {
   force: FLAG,
   mayReturn: FLAG,
   only: ANY,
+  isUndo: FLAG,
   timeoutMs: ANY,
 };
 
@@ -42,6 +43,8 @@ export interface ChangeMembersOptions extends AdminCallOptions {
   readonly mayReturn?: boolean;
   /** See `ChangeOptions.only`. @internal */
   readonly only?: readonly NodeId[];
+  /** See `ChangeOptions.isUndo`. @internal */
+  readonly isUndo?: boolean;
 }
 
 /** The input of `RaftAdmin.prepareConfigChange`: the expected current members and the new ones. */
@@ -100,6 +103,7 @@ export class RaftAdmin {
       target: setOf(target),
       force: options.force === true,
       mayReturn: options.mayReturn === true,
+      isUndo: options.isUndo === true,
       only: [...(options.only ?? [])],
       /** Evaluated per attempt, so that a new leader gets the remaining time. */
       get timeoutMs(): number {

@@ -38,6 +38,8 @@ export type ConfigRequest =
        * see `RaftLog.remove`.
        */
       readonly mayReturn?: boolean;
+      /** The observers that leave have never been voters, so their ids are not recorded as removed. */
+      readonly isUndo?: boolean;
       /** The next voters that are witnesses and have no log. Default: the current witnesses. */
       readonly witnesses?: readonly NodeId[];
       /** Dry run: checks that enough voters are reachable, but appends nothing. */

@@ -24,6 +24,8 @@ export interface ChangeOptions {
   readonly mayReturn?: boolean;
   /** Applies the target to these nodes only, so that it cannot undo a concurrent change of others. Empty means all. @internal */
   readonly only?: readonly NodeId[];
+  /** Keeps the ids of the observers that leave usable. They must never have been voters. @internal */
+  readonly isUndo?: boolean;
   /**
    * Records a new history from this time, so that the removed nodes are abandoned. It discards no entry. The caller must
    * repeat the change until it succeeds, because a client that has met the history rejects the nodes that lack it.

@@ -32,6 +32,7 @@ export interface MemberChangeRules {
   readonly deadlineMs: number;
   readonly isForced: boolean;
   readonly mayReturn: boolean;
+  readonly isUndo?: boolean;
   readonly historyStartMs?: number;
   /** Stops waiting for nodes when aborted. */
   readonly signal: AbortSignal | undefined;
@@ -219,6 +220,7 @@ export class MemberChange {
       leavesByItself: true,
       isForced: false,
       mayReturn: this.#rules.mayReturn,
+      isUndo: this.#rules.isUndo === true,
       historyStartMs: this.#rules.historyStartMs,
       witnesses: this.#witnesses(),
     };

@@ -57,8 +57,8 @@ export function addAdminCommands(
 function begin(group: RaftGroup<never>, asked: AdminRequest): Promise<AdminReply> | null {
   const { change, prepare, commit, abort, transfer, look } = asked;
   if (change !== undefined) {
-    const { force, mayReturn, only, timeoutMs } = change;
-    const options = { force, mayReturn, only, ...(timeoutMs === 0 ? {} : { timeoutMs }) };
+    const { force, mayReturn, only, isUndo, timeoutMs } = change;
+    const options = { force, mayReturn, only, isUndo, ...(timeoutMs === 0 ? {} : { timeoutMs }) };
     return group.changeMembers(change.target ?? NO_MEMBERS, options).then(() => NOTHING);
   }
   if (prepare !== undefined) {
