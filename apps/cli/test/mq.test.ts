@@ -66,9 +66,9 @@ it("skips a trim that races the start of a consumer, but not a later one", async
     from: { offset: 0 },
     onSkipped: start.onSkipped,
   });
-  const { value: messages = [] } = await consumer.batches()[Symbol.asyncIterator]().next();
+  const { value: messages } = await consumer.batches()[Symbol.asyncIterator]().next();
   expect(messages).toMatchObject([{ offset: 2 }]);
-  start.note(messages);
+  start.note(messages ?? []);
   expect(() => start.onSkipped({ topic: "raced", partition: 0, offset: 3, nextOffset: 4 })).toThrow(
     "DT_MQ_OFFSET_TRIMMED",
   );
