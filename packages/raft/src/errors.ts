@@ -276,10 +276,11 @@ export type RaftFault =
    */
   | { readonly code: "DT_RAFT_LOGIN_REJECTED"; readonly reason: string }
   /**
-   * The `apply` of `createStateMachine` threw, or its result is not JSON. Its changes until then remain.
+   * The `apply` of `createStateMachine` threw, returned no JSON, or stored what a snapshot cannot hold. The state is unchanged,
+   * unless the group is below feature level 7.
    * Remedy: Fix the `cause`. To reject a command, throw a `ServiceError`.
    */
-  | { readonly code: "DT_RAFT_COMMAND_FAILED"; readonly reason: string }
+  | { readonly code: "DT_RAFT_COMMAND_FAILED"; readonly reason: string; readonly taken: boolean }
   /**
    * The retry of a session call wrote a different command to `createStateMachine`. Only the first command was applied.
    * Remedy: Derive the command from the call's own request, or set `allowChangedRetries`.
@@ -388,7 +389,6 @@ export type RaftFault =
 
 /** Codes after which a write may have been executed although it was not acknowledged. */
 const MAY_HAVE_EXECUTED: ReadonlySet<RaftFault["code"]> = new Set([
-  "DT_RAFT_COMMAND_FAILED",
   "DT_RAFT_RETRY_CHANGED",
   "DT_RAFT_STREAM_INTERRUPTED",
   "DT_RAFT_LEADERSHIP_LOST",
@@ -435,7 +435,7 @@ function describe(fault: RaftFault): string {
         ? "this node is not the leader, and the leader is unknown"
         : `this node is not the leader; the leader is node ${fault.leader.nodeId} at ${addressText(fault.leader)}`;
     case "DT_RAFT_COMMAND_FAILED":
-      return `apply failed, and may have changed the state: ${fault.reason}`;
+      return `apply failed, and ${fault.taken ? "may have changed the state" : "has changed nothing"}: ${fault.reason}`;
     case "DT_RAFT_RETRY_CHANGED":
       return "this command was not applied, because an earlier attempt of the session call applied a different one";
     case "DT_RAFT_STREAM_INTERRUPTED":

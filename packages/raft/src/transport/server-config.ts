@@ -53,9 +53,8 @@ export interface ServedGroup<R> extends GroupHooks {
    */
   readonly firstLeader?: NodeId | undefined;
   /**
-   * Lets a new group work at a feature level above 6 from its first entry. Members that do not respond to the first election are assumed
-   * to support this level; one that does not is rejected with DT_RAFT_LEVEL when it connects. By default a group begins at level 6,
-   * and its level rises when all members have responded.
+   * The feature level that a new group assumes for members that do not respond to its first election. One that lacks this level is rejected
+   * with DT_RAFT_LEVEL when it connects. Default: the lowest level of this server's groups, and the highest level in a new cluster.
    */
   readonly assumedLevel?: number | undefined;
   /** The lowest term of a replica without entries. A group that replaces a lost one starts a new history with it. @internal */

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Readable } from "node:stream";
+import { deserialize, serialize } from "node:v8";
 import {
   addService,
   createClient,
@@ -201,7 +202,7 @@ test("a session call cannot write twice, and a rejected second write reports the
   });
 });
 
-test("an apply that throws fails only its command, equally on all replicas", async () => {
+test("an apply that throws fails only its command, and changes nothing", async () => {
   const { stock, machines } = await start();
   await expect(stock.add(-1)).rejects.toMatchObject({
     remoteCode: "EMPTY",
@@ -210,11 +211,11 @@ test("an apply that throws fails only its command, equally on all replicas", asy
   });
   await expect(machines[0]!.write(BUG)).rejects.toMatchObject({
     code: "DT_RAFT_COMMAND_FAILED",
-    mayHaveExecuted: true,
+    mayHaveExecuted: false,
     cause: expect.any(TypeError),
   });
-  expect(await stock.add(1)).toBe(14);
-  await expect.poll(() => machines.map(({ state }) => state.get("a"))).toEqual([14, 14, 14]);
+  expect(await stock.add(1)).toBe(1);
+  await expect.poll(() => machines.map(({ state }) => state.get("a"))).toEqual([1, 1, 1]);
   expect(new Set(machines.map((machine) => machine.replicaDigest?.())).size).toBe(1);
 });
 
@@ -240,36 +241,33 @@ test("a stream resumes on the next leader only if its request says where", async
   });
 });
 
-test("snapshot format 1 opens, and a state that it cannot hold is rejected", async () => {
+test("snapshot format 1 opens, and an initial state that it cannot hold is rejected", async () => {
   const stock = createStock();
   await stock.restoreSnapshot!(
     Readable.from([Buffer.from("ff0f41044902490e3b220161490a3a024100240000240004", "hex")]),
     6,
   );
   expect([stock.state, stock.replicaDigest!()]).toEqual([new Map([["a", 5]]), "7"]);
-  stock.state.set("b", new Sum() as never);
-  expect(() => stock.takeSnapshot!(6)).toThrow("an instance of Sum");
   expect(() => createStateMachine({ state: new Sum(), apply() {} })).toThrow("an instance of Sum");
 });
 
 test("a restored state gets the fields of a new version, but no deleted one", async () => {
-  const before = createStateMachine({
-    state: { deleted: 1, kept: 1 } as Record<string, number>,
-    apply() {},
-  });
-  delete before.state["deleted"];
-  before.state["kept"] = 2;
   const after = createStateMachine({ state: { deleted: 1, kept: 1, added: 1 }, apply() {} });
-  await after.restoreSnapshot!(Readable.from([before.takeSnapshot!(6).next(4096)]), 6);
+  const snapshot = serialize([1, 0, { kept: 2 }, ["deleted", "kept"]]);
+  await after.restoreSnapshot!(Readable.from([snapshot]), 6);
   expect(after.state).toEqual({ kept: 2, added: 1 });
 });
 
-test("a replica with other results stops serving linearizable reads", async () => {
+test("a replica with another state stops serving linearizable reads", async () => {
   const { machines } = await start();
   const read = () =>
     machines[2]!.read((state) => state.get("a"), { anyMember: true }).catch(({ code }) => code);
   await expect.poll(read).toBe(0);
-  machines[2]!.state.set("a", -1e9);
+  const saved = deserialize(machines[2]!.takeSnapshot!(7).next(4096)!) as unknown[];
+  await machines[2]!.restoreSnapshot!(
+    Readable.from([serialize(saved.with(2, new Map([["a", 0]]).set("b", 1)))]),
+    7,
+  );
   await expect.poll(() => machines[0]!.write(1).then(read)).toBe("DT_RAFT_NOT_LEADER");
 });
 

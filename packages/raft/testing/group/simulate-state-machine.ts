@@ -3,12 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Message } from "../../src/core/message.ts";
+import { KNOWN_LEVEL } from "../../src/entry/level-payload.ts";
 import type { SessionKey } from "../../src/entry/session-prefix.ts";
 import { RaftError } from "../../src/errors.ts";
 import { MemorySnapshotStore } from "../../src/log/memory-snapshot-store.ts";
 import { resolveGroupOptions } from "../../src/node/group-options.ts";
 import type { RaftGroup } from "../../src/node/raft-group.ts";
 import { asAsync, type Proposal, type StateMachine } from "../../src/node/state-machine.ts";
+import { BrokenRule } from "../../src/transport/typed/object-replica.ts";
 import { DriftingClock } from "../sim/runtime/drifting-clock.ts";
 import { EventQueue } from "../sim/runtime/event-queue.ts";
 import { ensure } from "../sim/runtime/sim-failure.ts";
@@ -88,7 +90,8 @@ const STORE_OPTIONS = resolveGroupOptions({ ...OPTIONS, tailBytes: 1 });
 
 /**
  * Runs a state machine on three members in virtual time, with load, crashes, power failures, stalls, partitions and
- * snapshots that `seed` determines. Rejects if the state machine throws, if two members return different results for
+ * snapshots that `seed` determines. Rejects if the state machine throws, if a command of `createStateMachine` stores what a snapshot cannot
+ * hold, if two members return different results for
  * an entry, or if their states differ at the end or after a restart. Run it with many seeds.
  */
 export async function simulateStateMachine<M extends StateMachine>(
@@ -292,7 +295,10 @@ class Simulation<M extends StateMachine> {
       };
       this.#registry.watch(node.id, machine);
       node.host
-        .start(machine, node.store === null ? OPTIONS : STORE_OPTIONS, hooks)
+        .start(machine, node.store === null ? OPTIONS : STORE_OPTIONS, {
+          ...hooks,
+          assumedLevel: KNOWN_LEVEL,
+        })
         .catch((error: unknown) => this.#fail(error));
     };
     if ("create" in this.#service) {
@@ -343,7 +349,13 @@ class Simulation<M extends StateMachine> {
     }
     asked?.host.run(() =>
       this.#propose(asked.host.group, command, {
-        succeed: () => void this.#writes++,
+        succeed: (result) => {
+          const { cause } = Object(result) as ErrorOptions;
+          this.#writes++;
+          if (cause instanceof BrokenRule) {
+            this.#fail(cause);
+          }
+        },
         fail: guess,
       }),
     );

@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { deserialize, serialize } from "node:v8";
+import { withoutViews } from "../../src/node/drafts/without-views.ts";
 import type { EntryCursor } from "../../src/node/pipeline/entry-cursor.ts";
 import { asAsync, type AsyncStateMachine } from "../../src/node/state-machine.ts";
 import { ensure } from "../sim/runtime/sim-failure.ts";
 
 /** Returns a deep copy for later comparison. */
 export function copyOf(value: unknown): unknown {
-  return deserialize(serialize(value));
+  return deserialize(serialize(withoutViews(value)));
 }
 
 /** The results of a group by index. Every member must produce the same ones, also after a restart. */

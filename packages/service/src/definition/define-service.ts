@@ -1,7 +1,7 @@
 import { isAsyncFunction, isGeneratorFunction } from "node:util/types";
 import { is, isRecord, isStandardSchema } from "@dt/codec/internal";
 import { checker } from "../errors.ts";
-import { inspectState } from "../memory/inspect-state.ts";
+import { inspectState } from "@dt/raft/internal";
 import type { Database, SqliteDatabase } from "../sqlite/database.ts";
 import { commandOf, describeCommand, FIRST_GROUP } from "./description.ts";
 import type { IfNoField, Mistake } from "./mistakes.ts";

@@ -4,8 +4,13 @@ import type { Logger, SnapshotSource } from "@dt/raft";
 import { MethodError, VALUE } from "../errors.ts";
 import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
 import type { Progress } from "../replica/progress.ts";
-import { inspectState } from "./inspect-state.ts";
-import { restoreValue, snapshotOf, snapshotPauseOf, StateCheck } from "@dt/raft/internal";
+import {
+  inspectState,
+  restoreValue,
+  snapshotOf,
+  snapshotPauseOf,
+  StateCheck,
+} from "@dt/raft/internal";
 
 /** The number of values that are compared before and after a write that throws. */
 const CHECK_BUDGET = 2000;

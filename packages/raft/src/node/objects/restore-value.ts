@@ -7,11 +7,15 @@ const Base = DefaultDeserializer as new (
 
 class CopyingDeserializer extends Base {
   override _readHostObject(): ArrayBufferView {
-    const view = super._readHostObject();
-    const own = view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength);
-    const View = view.constructor as new (buffer: ArrayBufferLike) => ArrayBufferView;
-    return Buffer.isBuffer(view) ? Buffer.from(own) : new View(own);
+    return copyBytes(super._readHostObject());
   }
+}
+
+/** Returns a typed array of the same class that owns its buffer. */
+export function copyBytes(view: ArrayBufferView): ArrayBufferView {
+  const own = view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength);
+  const View = view.constructor as new (buffer: ArrayBufferLike) => ArrayBufferView;
+  return Buffer.isBuffer(view) ? Buffer.from(own) : new View(own);
 }
 
 /** Like `v8.deserialize`, but each typed array owns its buffer instead of being a view of `bytes`. */

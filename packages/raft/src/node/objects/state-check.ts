@@ -6,7 +6,12 @@ const RESTORED =
   /^(?:Object|Array|Map|Set|Date|Buffer|(?:Big)?(?:Int|Uint|Float)\d+(?:Clamped)?Array)$/u;
 
 /** `v8.serialize` accepts more levels than `v8.deserialize`, which manages about 1,800 on the default stack. A deeper state than this is tried. */
-const SAFE_DEPTH = 1000;
+export const SAFE_DEPTH = 1000;
+export const TOO_DEEP: string = `it nests or links objects more than ${SAFE_DEPTH} deep, which a snapshot could not restore; link them by id`;
+
+export function getterProblem(key: string): string {
+  return `it contains the getter ${key}, which a snapshot would restore as a constant`;
+}
 
 /**
  * Finds what a snapshot of a state would not restore. It walks the state in steps, so that a large one does not block the event
@@ -53,7 +58,7 @@ export class StateCheck {
     }
     this.#seen.add(value);
     if (this.#path.length > SAFE_DEPTH && !(this.#isRestorable ??= isRestorable(this.#state))) {
-      this.problem ??= `it nests or links objects more than ${SAFE_DEPTH} deep, which a snapshot could not restore; link them by id`;
+      this.problem ??= TOO_DEEP;
     } else if (!isDate(value) && !ArrayBuffer.isView(value)) {
       this.#path.push(Array.isArray(value) || isSet(value) ? value.values() : this.#itemsOf(value));
     }
@@ -69,7 +74,7 @@ export class StateCheck {
     for (const key of Object.keys(value)) {
       const property = Object.getOwnPropertyDescriptor(value, key);
       if (property !== undefined && !("value" in property)) {
-        this.problem ??= `it contains the getter ${key}, which a snapshot would restore as a constant`;
+        this.problem ??= getterProblem(key);
       }
       yield property?.value;
     }

@@ -86,6 +86,11 @@ export class Founding {
     return this.#state.kind === "founded" && this.#state.hasLogins === true;
   }
 
+  /** The cluster may have been created by a release without cluster ids. */
+  get mayPredateIds(): boolean {
+    return this.#state.kind === "unidentified" || this.#state.kind === "joining";
+  }
+
   /** Why this node does not serve, or null. */
   get stopped(): RaftError | null {
     return this.#stopped;

@@ -1,40 +1,36 @@
-import { buffer } from "node:stream/consumers";
 import { isAsyncFunction } from "node:util/types";
 import { serialize } from "node:v8";
 import { crc32 } from "node:zlib";
-import { decodeJson, encodeJson, is } from "@dt/codec/internal";
+import { encodeJson, is } from "@dt/codec/internal";
+import { CHANGES_LEVEL } from "../../entry/level-payload.ts";
 import { checker, RaftError } from "../../errors.ts";
-import type { ReadBarrierOptions } from "../../node/promises/group-promises.ts";
-import { GROUP_OF_MACHINE, type RaftGroup } from "../../node/raft-group.ts";
-import type { StateMachine } from "../../node/state-machine.ts";
-import { snapshotOf, snapshotPauseOf } from "../../node/objects/object-snapshot.ts";
-import {
-  comparedPart,
-  decodeOutcome,
-  encodeOutcome,
-  type Outcome,
-  outcomeOfThrown,
-  resultOf,
-} from "./outcome.ts";
-import { restoreValue } from "../../node/objects/restore-value.ts";
+import { snapshotPauseOf } from "../../node/objects/object-snapshot.ts";
 import { StateCheck } from "../../node/objects/state-check.ts";
+import type { ReadBarrierOptions } from "../../node/promises/group-promises.ts";
 import { startCounting } from "../../node/promises/handler-writes.ts";
-
-const SNAPSHOT_FORMAT = 1;
+import { MACHINE_BINDINGS, type MachineBinding, type RaftGroup } from "../../node/raft-group.ts";
+import type { StateMachine } from "../../node/state-machine.ts";
+import { CommandWriter } from "./command-writer.ts";
+import { EntryKind, invalid, invalidState, ObjectReplica } from "./object-replica.ts";
+import { DECLINED, decodeOutcome, encodeOutcome, type Outcome, resultOf } from "./outcome.ts";
 
 /** The argument of `createStateMachine`. */
 export interface StateMachineOptions<State, Command, Result> {
   /**
    * The initial state, which is copied. It may contain primitives, plain objects, arrays, maps, sets, dates and typed arrays, but no
-   * class instances. It must be the same on all nodes. A later version may only add top-level fields, which a restored state then gets too.
+   * class instances. The first write logs it. From then on, a later version of it can only add top-level fields.
    */
   readonly state: State;
   /**
-   * Changes the state in place, and returns the result. It runs on every replica and again after a restart, so it must be synchronous and
-   * deterministic. Commands and results are JSON. `timestampMs` is the leader's time.
+   * Changes the state in place, and returns the result. It runs only on the leader, and the log has its changes. It must be synchronous, and
+   * must have no effect outside the state, because it may run several times although one run counts. Commands and results are JSON.
+   * `timestampMs` is the leader's time, which never decreases.
    *
-   * If it throws, only this command fails, and the group continues. Changes before the throw remain on all replicas, so check first.
-   * `write` rejects with a thrown `ServiceError`, and with DT_RAFT_COMMAND_FAILED for any other error.
+   * If it throws, the command fails and changes nothing. `write` rejects with a thrown `ServiceError`, and with DT_RAFT_COMMAND_FAILED for any
+   * other error. A command also fails if it stores a value that a snapshot cannot hold, or if it changes nothing and returns a new state.
+   *
+   * The objects of the state are proxies, which `structuredClone` rejects. For `isDeepStrictEqual`, copy a map or a set first. Dates and typed arrays are
+   * copies, whose changes count. A write that reaches a typed array copies all of it.
    */
   readonly apply: (
     state: State,
@@ -53,11 +49,11 @@ export interface StateMachineOptions<State, Command, Result> {
 
 /** The result of `createStateMachine`. Pass it to one `addGroup`. */
 export interface ReplicatedState<State, Command, Result> extends StateMachine {
-  /** This replica's state, which may be stale. Do not change it or keep it, because a snapshot replaces it. */
+  /** A read-only view of this replica's state, which may be stale. It consists of proxies, as in `apply`. Do not keep it, because a snapshot replaces it. */
   readonly state: State;
   /** Replicates a command, and resolves with the result of `apply`. See `RaftGroup.write`. */
   readonly write: (command: Command) => Promise<Result>;
-  /** A linearizable read. `query` must not change the state. See `RaftGroup.readBarrier`. */
+  /** A linearizable read. Changes that `query` makes are undone, and the result has copies of the state's objects. See `RaftGroup.readBarrier`. */
   readonly read: <T>(query: (state: State) => T, options?: ReadBarrierOptions) => Promise<T>;
 }
 
@@ -74,17 +70,8 @@ const RULES = {
   replicaCapabilities: is.optional(is.arrayOf(is.string)),
 };
 
-function invalid(problem: string): RaftError {
-  return new RaftError({ code: "DT_RAFT_OPTIONS", problems: [problem] });
-}
-
-function invalidState(problem: string): RaftError {
-  return invalid(`the state cannot be saved: ${problem}`);
-}
-
 /**
- * Creates a state machine in memory, with snapshots and sessions. Replicas compare their results every ten seconds. One that differs
- * from the majority logs an error, gives up its leadership and rejects linearizable reads.
+ * Creates a state machine in memory, with snapshots and sessions. The log has the changes of each write, so `apply` may differ between versions.
  * A snapshot blocks the event loop while it serializes the state. Throws DT_RAFT_OPTIONS.
  */
 export function createStateMachine<State extends object, Command, Result>(
@@ -103,76 +90,73 @@ export function createStateMachine<State extends object, Command, Result>(
   if (problem !== null) {
     throw invalidState(problem);
   }
-  const initialBytes = serialize(initial);
-  let state = restoreValue(initialBytes) as State;
-  /** The initial fields of every version that this state has passed through. */
-  let fields = Object.keys(state);
+  let opened: RaftGroup<Outcome> | null = null;
   let outvotedIndex = 0;
-  let checksum = 0;
+  const replica = new ObjectReplica<State>(
+    serialize(initial),
+    apply as ObjectReplica<State>["run"],
+    () => opened?.appliedLevel ?? 0,
+  );
   const group = (): RaftGroup<Outcome> => {
-    const opened = GROUP_OF_MACHINE.get(machine);
-    if (!opened) {
+    if (opened === null) {
       throw invalid("the state machine has no group yet; await addGroup first");
     }
-    return opened as RaftGroup<Outcome>;
+    return opened;
   };
   const machine: ReplicatedState<State, Command, Result> = {
     get state() {
-      return state;
+      return replica.log.view;
     },
     async write(command) {
       const bytes = Buffer.from(encodeJson(command, "the command", invalid));
+      const mayKeepChanges = group().logLevel < CHANGES_LEVEL;
       const outcome = await group().write(bytes);
       if (!allowChangedRetries && outcome.commandCrc !== crc32(bytes)) {
         throw new RaftError({ code: "DT_RAFT_RETRY_CHANGED" });
       }
-      return resultOf(outcome) as Result;
+      return resultOf(outcome, mayKeepChanges) as Result;
     },
-    read: async (query, readOptions) => group().readBarrier(() => query(state), readOptions),
+    read: async (query, readOptions) =>
+      group().readBarrier(() => replica.log.read(query), readOptions),
     replicaCapabilities,
-    accepts: (bizType) => bizType === 0,
+    accepts: (bizType, level) =>
+      bizType === EntryKind.command || (bizType <= EntryKind.part && level >= CHANGES_LEVEL),
     applyBatch(entries, results) {
       while (entries.next()) {
-        const { buf, start, end, timestampMs } = entries;
-        const commandCrc = crc32(buf.subarray(start, end));
-        let outcome: Outcome;
-        try {
-          const result = apply(state, decodeJson(buf, start, end) as Command, { timestampMs });
-          outcome = { text: encodeJson(result, "the result", TypeError), commandCrc };
-        } catch (error) {
-          outcome = outcomeOfThrown(error, commandCrc);
-        }
-        checksum = crc32(`${comparedPart(outcome)}\n`, checksum);
-        results.push(outcome);
+        results.push(replica.apply(entries));
       }
     },
     onOutvoted: (index) => void (outvotedIndex = index),
     get outvotedIndex() {
       return outvotedIndex;
     },
-    replicaDigest: () => String(checksum),
-    snapshotPauseMs: () => snapshotPauseOf(state),
-    takeSnapshot: () =>
-      snapshotOf(state, () => serialize([SNAPSHOT_FORMAT, checksum, state, fields]), invalidState),
+    replicaDigest: () => replica.digest(),
+    // A later version of `apply` must not run the commands that the log still has.
+    firstReplayableIndex: () =>
+      replica.commandIndex > 0 && replica.logsChanges && replica.canSave
+        ? replica.commandIndex + 1
+        : 0,
+    get snapshotsAtClose() {
+      return outvotedIndex === 0;
+    },
+    snapshotPauseMs: () => snapshotPauseOf(replica.log.state),
+    takeSnapshot: (level) => replica.takeSnapshot(level),
     async restoreSnapshot(chunks) {
-      const saved = restoreValue(await buffer(chunks));
-      if (!Array.isArray(saved) || saved[0] !== SNAPSHOT_FORMAT) {
-        throw invalid("the snapshot belongs to another state machine, or to a later version of dt");
-      }
-      [, checksum, state, fields] = saved as [number, number, State, string[]];
-      const known = new Set(fields);
-      for (const [name, value] of Object.entries(restoreValue(initialBytes) as State)) {
-        if (!known.has(name)) {
-          fields.push(name);
-          Reflect.set(state, name, Object.hasOwn(state, name) ? Reflect.get(state, name) : value);
-        }
-      }
+      await replica.restoreSnapshot(chunks);
       outvotedIndex = 0;
     },
     encodeResult: encodeOutcome,
     decodeResult: decodeOutcome,
+    declinedResult: DECLINED,
   };
-  GROUP_OF_MACHINE.set(machine, null);
+  const binding: MachineBinding<Outcome> = {
+    isBound: false,
+    bind(bound) {
+      opened = bound;
+      return new CommandWriter(bound, replica);
+    },
+  };
+  MACHINE_BINDINGS.set(machine, binding);
   startCounting();
   return machine;
 }

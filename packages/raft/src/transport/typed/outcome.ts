@@ -19,6 +19,9 @@ export interface Outcome {
   readonly cause?: unknown;
 }
 
+/** The outcome of an entry that has changed nothing, because it was prepared on another state. */
+export const DECLINED: Outcome = { text: "declined", commandCrc: 0 };
+
 export function outcomeOfThrown(thrown: unknown, commandCrc: number): Outcome {
   let cause = thrown;
   try {
@@ -35,7 +38,11 @@ export function outcomeOfThrown(thrown: unknown, commandCrc: number): Outcome {
   } catch (error) {
     cause = error;
   }
-  return Object.defineProperty({ text: THROWN, commandCrc }, "cause", { value: cause });
+  return withCause({ text: THROWN, commandCrc }, cause);
+}
+
+export function withCause({ text, commandCrc }: Outcome, cause: unknown): Outcome {
+  return Object.defineProperty({ text, commandCrc }, "cause", { value: cause });
 }
 
 export function encodeOutcome({ text, commandCrc }: Outcome): Buffer {
@@ -53,16 +60,18 @@ export function comparedPart({ text }: Outcome): string {
   return text.startsWith(THROWN) ? THROWN : text;
 }
 
-/** Returns the result, or throws the error. */
-export function resultOf({ text, cause }: Outcome): unknown {
+export function commandFailed(cause: unknown, taken: boolean): RaftError {
+  const reason = messageOf(cause ?? "an earlier attempt threw");
+  return new RaftError({ code: "DT_RAFT_COMMAND_FAILED", reason, taken }, { cause });
+}
+
+/** Returns the result, or throws the error. `taken` is true if a command that has thrown keeps its changes. */
+export function resultOf({ text, cause }: Outcome, taken: boolean): unknown {
   if (!text.startsWith(THROWN)) {
     return text === "" ? undefined : JSON.parse(text);
   }
   if (text === THROWN) {
-    throw new RaftError(
-      { code: "DT_RAFT_COMMAND_FAILED", reason: messageOf(cause ?? "an earlier attempt threw") },
-      { cause },
-    );
+    throw commandFailed(cause, taken);
   }
   const [status, code, message, detail] = JSON.parse(text.slice(1)) as Rejection;
   // Only `internal` tells the client that its call has changed something.

@@ -1,6 +1,6 @@
 import { isDate, isMap, isSet } from "node:util/types";
 import { crc32 } from "node:zlib";
-import { classOf, problemOf } from "@dt/raft/internal";
+import { classOf, problemOf } from "./state-check.ts";
 
 /** Text and bytes count as one value per this length. */
 const VALUE_BYTES = 64;

@@ -1,0 +1,290 @@
+// Hot path: per access of a read or a write to the state. Bench: apps/bench service.
+import { copyBytes } from "../objects/restore-value.ts";
+import { ABSENT, type Fields, Kind } from "./access.ts";
+import type { Draft } from "./draft.ts";
+
+const REACHED = Symbol("reached");
+/** The only property of a map's or a set's proxy. Without it, `isDeepStrictEqual` would find any two of them equal. */
+const CONTENTS = Symbol("contents");
+
+/** Returns the handler of a proxy from any draft, or undefined for another object. */
+export function reachedBy(value: object): Reached | undefined {
+  const reached = (value as Fields)[REACHED] as Reached | undefined;
+  return reached?.view === value ? reached : undefined;
+}
+
+/** An object of the state that a draft has reached. It is also the handler of the object's proxy. */
+export class Reached implements ProxyHandler<object> {
+  readonly draft: Draft;
+  readonly target: object;
+  readonly kind: Kind;
+  readonly view: object;
+  /** Where the object was first found. The key is `ABSENT` if the object is itself a key of `parent`. */
+  readonly parent: Reached | null;
+  readonly key: unknown;
+  /** The object's number in the entry; -1 until the entry needs it. */
+  id = -1;
+
+  constructor(draft: Draft, target: object, kind: Kind, parent: Reached | null, key: unknown) {
+    this.draft = draft;
+    this.target = target;
+    this.kind = kind;
+    this.parent = parent;
+    this.key = key;
+    this.view = viewOf(this);
+  }
+
+  get(_: object, key: string | symbol): unknown {
+    const { draft, target, kind } = this;
+    if (key === REACHED) {
+      return this;
+    }
+    const value = this.#own(key);
+    if (value !== ABSENT) {
+      return draft.viewOf(value, this, key);
+    }
+    if (key === "size" && kind > Kind.array) {
+      return draft.journal.size(target);
+    }
+    if (key === CONTENTS) {
+      return kind === Kind.map ? new Map(entries(this)) : new Set(keys(this));
+    }
+    // A key from an input must not reach the prototype.
+    return key === "__proto__"
+      ? undefined
+      : (METHODS[kind]?.get(key) ?? (Object.getPrototypeOf(target) as Fields)[key]);
+  }
+
+  has(_: object, key: string | symbol): boolean {
+    return this.#own(key) !== ABSENT || (key !== "__proto__" && key in this.getPrototypeOf());
+  }
+
+  getPrototypeOf(): object {
+    return Object.getPrototypeOf(this.target) as object;
+  }
+
+  ownKeys(): (string | symbol)[] {
+    return this.kind > Kind.array ? [CONTENTS] : this.draft.journal.ownKeys(this.target);
+  }
+
+  getOwnPropertyDescriptor(_: object, key: string | symbol): PropertyDescriptor | undefined {
+    const own = this.#own(key);
+    if (own === ABSENT && (key !== CONTENTS || this.kind <= Kind.array)) {
+      return undefined;
+    }
+    const isItem = this.kind !== Kind.array || key !== "length";
+    return {
+      value: this.get(this.target, key),
+      writable: true,
+      enumerable: isItem,
+      configurable: isItem,
+    };
+  }
+
+  set(_: object, key: string | symbol, value: unknown): boolean {
+    if (typeof key === "symbol" || this.kind > Kind.array) {
+      throw new TypeError(`a snapshot cannot store the property ${String(key)} of this object`);
+    }
+    const isLength = this.kind === Kind.array && key === "length";
+    this.draft.set(this, key, isLength ? Number(value) : value);
+    return true;
+  }
+
+  deleteProperty(_: object, key: string | symbol): boolean {
+    const isLength = this.kind === Kind.array && key === "length";
+    if (!isLength && this.kind <= Kind.array) {
+      this.draft.delete(this, key);
+    }
+    return !isLength;
+  }
+
+  defineProperty(_: object, key: string | symbol): never {
+    throw new TypeError(`assign the property ${String(key)} of the state instead of defining it`);
+  }
+
+  preventExtensions(): never {
+    throw new TypeError("an object of the state cannot be frozen or sealed");
+  }
+
+  setPrototypeOf(): never {
+    throw new TypeError("an object of the state cannot get another prototype");
+  }
+
+  #own(key: string | symbol): unknown {
+    return this.kind > Kind.array ? ABSENT : this.draft.journal.get(this.target, this.kind, key);
+  }
+}
+
+function viewOf(reached: Reached): object {
+  const { target, kind } = reached;
+  switch (kind) {
+    case Kind.date:
+      return new Date(target as Date);
+    case Kind.bytes:
+      return copyBytes(target as ArrayBufferView);
+    case Kind.other:
+      // Only the replay of an input can have stored it.
+      return target;
+    default:
+      // The proxy of a frozen object could not return views.
+      return new Proxy(Object.isExtensible(target) ? target : blankOf(kind), reached);
+  }
+}
+
+function blankOf(kind: Kind): object {
+  return kind === Kind.array ? [] : {};
+}
+
+type Method = (reached: Reached, ...args: never[]) => unknown;
+
+function methodsOf(methods: Record<string | symbol, Method>): Map<string | symbol, unknown> {
+  return new Map(
+    Reflect.ownKeys(methods).map((name) => {
+      const method = methods[name] as Method;
+      return [
+        name,
+        function (this: Fields, ...args: never[]): unknown {
+          return method(this[REACHED] as Reached, ...args);
+        },
+      ];
+    }),
+  );
+}
+
+function lengthOf({ target }: Reached): number {
+  return (target as unknown[]).length;
+}
+
+function clamp(value: number, max: number): number {
+  return Math.max(0, Math.min(Math.trunc(value) || 0, max));
+}
+
+function* items(reached: Reached): Generator {
+  const array = reached.target as unknown[];
+  for (let at = 0; at < array.length; at++) {
+    yield reached.draft.viewOf(array[at], reached, at);
+  }
+}
+
+/** The other methods of an array work through the proxy. These would make a change or an access for every item. */
+const ARRAY = {
+  push(reached: Reached, ...added: unknown[]): number {
+    reached.draft.splice(reached, lengthOf(reached), 0, added);
+    return lengthOf(reached);
+  },
+  unshift(reached: Reached, ...added: unknown[]): number {
+    reached.draft.splice(reached, 0, 0, added);
+    return lengthOf(reached);
+  },
+  pop: (reached: Reached) => ARRAY.splice(reached, -1, 1)[0],
+  shift: (reached: Reached) => ARRAY.splice(reached, 0, 1)[0],
+  splice(reached: Reached, ...args: unknown[]): unknown[] {
+    const length = lengthOf(reached);
+    const from = Math.trunc(args[0] as number);
+    const start = clamp(from < 0 ? length + from : from, length);
+    const count = clamp(args.length === 1 ? length : (args[1] as number), length - start);
+    return reached.draft.splice(reached, start, count, args.slice(2));
+  },
+  includes: ({ draft, target }: Reached, item: unknown, from?: number) =>
+    (target as unknown[]).includes(draft.targetOf(item), from),
+  indexOf: ({ draft, target }: Reached, item: unknown, from?: number) =>
+    (target as unknown[]).indexOf(draft.targetOf(item), from),
+  values: items,
+  [Symbol.iterator]: items,
+};
+
+function has({ draft, target, kind }: Reached, key: unknown): boolean {
+  return draft.journal.get(target, kind, draft.targetOf(key)) !== ABSENT;
+}
+
+function get(reached: Reached, given: unknown): unknown {
+  const { draft, target, kind } = reached;
+  const key = draft.targetOf(given);
+  const value = draft.journal.get(target, kind, key);
+  return value === ABSENT ? undefined : draft.viewOf(value, reached, key);
+}
+
+function set(reached: Reached, key: unknown, value: unknown): object {
+  // A map stores -0 as 0.
+  reached.draft.set(reached, key === 0 ? 0 : key, value);
+  return reached.view;
+}
+
+function* keys(reached: Reached): Generator {
+  const { draft, target, kind } = reached;
+  for (const key of draft.journal.keys(target, kind)) {
+    yield draft.viewOf(key, reached, ABSENT);
+  }
+}
+
+function* values(reached: Reached): Generator {
+  const { draft, target, kind } = reached;
+  for (const key of draft.journal.keys(target, kind)) {
+    // An entry names the value by its key.
+    draft.viewOf(key, reached, ABSENT);
+    yield draft.viewOf(draft.journal.get(target, kind, key), reached, key);
+  }
+}
+
+function* entries(reached: Reached): Generator<[unknown, unknown]> {
+  const { draft, target, kind } = reached;
+  for (const key of draft.journal.keys(target, kind)) {
+    const view = draft.viewOf(key, reached, ABSENT);
+    yield [view, draft.viewOf(draft.journal.get(target, kind, key), reached, key)];
+  }
+}
+
+const COLLECTION = {
+  has,
+  keys,
+  values,
+  entries,
+  delete: (reached: Reached, key: unknown) => reached.draft.delete(reached, key),
+  clear: (reached: Reached) => reached.draft.clear(reached),
+  forEach(reached: Reached, visit: (...args: unknown[]) => void, receiver: unknown): void {
+    for (const [key, value] of entries(reached)) {
+      visit.call(receiver, value, key, reached.view);
+    }
+  },
+};
+
+function getOrInsertComputed(
+  reached: Reached,
+  key: unknown,
+  create: (key: unknown) => unknown,
+): unknown {
+  if (!has(reached, key)) {
+    set(reached, key, create(key));
+  }
+  return get(reached, key);
+}
+
+const MAP = {
+  ...COLLECTION,
+  get,
+  set,
+  getOrInsertComputed,
+  getOrInsert: (reached: Reached, key: unknown, value: unknown) =>
+    getOrInsertComputed(reached, key, () => value),
+  [Symbol.iterator]: entries,
+};
+
+/** `union` and the other methods that only read a set run on a copy. */
+const SET = {
+  ...Object.fromEntries(
+    Object.entries(Object.getOwnPropertyDescriptors(Set.prototype))
+      .filter(([name]) => name !== "constructor" && name !== "size")
+      .map(([name, { value }]) => [
+        name,
+        (reached: Reached, ...args: unknown[]): unknown =>
+          Reflect.apply(value as Method, new Set(keys(reached)), args),
+      ]),
+  ),
+  ...COLLECTION,
+  add: (reached: Reached, member: unknown) =>
+    has(reached, member) ? reached.view : set(reached, member, member === 0 ? 0 : member),
+  [Symbol.iterator]: keys,
+};
+
+/** The methods that a proxy has in place of its prototype's, by kind. */
+const METHODS = [new Map(), methodsOf(ARRAY), methodsOf(MAP), methodsOf(SET)];
