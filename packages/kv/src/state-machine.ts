@@ -264,6 +264,9 @@ export class KvStateMachine implements StateMachine<KvResult> {
     }
   }
 
+  /** @internal */
+  readonly ownsHandlers: boolean = true;
+
   encodeResult(result: KvResult): Buffer {
     return encodeResult(result);
   }

@@ -282,10 +282,15 @@ export type RaftFault =
    */
   | { readonly code: "DT_RAFT_COMMAND_FAILED"; readonly reason: string; readonly taken: boolean }
   /**
-   * The retry of a session call wrote a different command to `createStateMachine`. Only the first command was applied.
+   * The retry of a session call wrote a different command. Only the first command was applied.
    * Remedy: Derive the command from the call's own request, or set `allowChangedRetries`.
    */
   | { readonly code: "DT_RAFT_RETRY_CHANGED" }
+  /**
+   * An earlier attempt of the session call may have been applied by a write outside its async context, so it cannot be retried.
+   * Remedy: Check the state before you call again. Write early in a handler, and bind queued work with `AsyncLocalStorage.bind`.
+   */
+  | { readonly code: "DT_RAFT_RETRY_UNSAFE" }
   /**
    * A stream of `createGroupClient` lost its node, which may have executed the request.
    * Remedy: Pass the request as a function of the last message, so that the stream resumes.
@@ -318,7 +323,7 @@ export type RaftFault =
    */
   | { readonly code: "DT_RAFT_CLIENT_CLOSED" }
   /**
-   * The leader has not yet committed the entries that the request depends on. This is temporary.
+   * The leader has not yet committed the entries that the request depends on, or waits for an attempt of a session call. This is temporary.
    * Remedy: Retry shortly.
    */
   | { readonly code: "DT_RAFT_NOT_READY" }
@@ -390,6 +395,7 @@ export type RaftFault =
 /** Codes after which a write may have been executed although it was not acknowledged. */
 const MAY_HAVE_EXECUTED: ReadonlySet<RaftFault["code"]> = new Set([
   "DT_RAFT_RETRY_CHANGED",
+  "DT_RAFT_RETRY_UNSAFE",
   "DT_RAFT_STREAM_INTERRUPTED",
   "DT_RAFT_LEADERSHIP_LOST",
   "DT_RAFT_LOG_FAILED",
@@ -438,6 +444,8 @@ function describe(fault: RaftFault): string {
       return `apply failed, and ${fault.taken ? "may have changed the state" : "has changed nothing"}: ${fault.reason}`;
     case "DT_RAFT_RETRY_CHANGED":
       return "this command was not applied, because an earlier attempt of the session call applied a different one";
+    case "DT_RAFT_RETRY_UNSAFE":
+      return "the session call was not retried, because another write may have applied an earlier attempt";
     case "DT_RAFT_STREAM_INTERRUPTED":
       return `the stream of ${fault.method} was interrupted; to resume it, pass the request as a function of the last message`;
     case "DT_RAFT_LEADERSHIP_LOST":

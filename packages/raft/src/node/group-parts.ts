@@ -196,6 +196,8 @@ export function makeGroupParts<R>(
     transport,
     drawSecret,
     logger,
+    clock,
+    maxBatchBytes,
   });
   const reads = new ReadStage({
     core,

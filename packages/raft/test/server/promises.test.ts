@@ -15,6 +15,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { createGroupClient, createStateMachine, MemoryLog, RaftClient } from "../../src/index.ts";
 import { simulateStateMachine } from "../../testing/index.ts";
 import { startServers, Sum } from "./server.kit.ts";
+import { CHECKED_RETRIES_LEVEL } from "../../src/entry/session-prefix.ts";
 
 const Stock = jsonService("Stock", {
   add: unary<number, number>(),
@@ -109,7 +110,7 @@ async function start() {
         () => groups[0]!.leader()?.nodeId === 2,
       ),
     );
-  return { members, machines, client, stock, steps, transfer };
+  return { servers, groups, members, machines, client, stock, steps, transfer };
 }
 
 test("one node waits for its election, writes bytes and reads", async () => {
@@ -169,6 +170,23 @@ test.for([
     expect(await stock.get()).toEqual([5, "t"]);
   },
 );
+
+test("the next leader does not retry a call whose write has left its context", async () => {
+  const { stock, steps, transfer, groups, servers } = await start();
+  await until(() => groups[0]!.appliedLevel >= CHECKED_RETRIES_LEVEL);
+  const [resumed, hasMoved] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  steps.afterWrite = async () => {
+    await transfer();
+    hasMoved.resolve();
+    await resumed.promise;
+  };
+  const outcome = stock.addQueued(5).catch((error: unknown) => error);
+  await hasMoved.promise;
+  await servers[0]!.close(0);
+  expect(await outcome).toMatchObject({ fault: { remoteCode: "DT_RAFT_RETRY_UNSAFE" } });
+  resumed.resolve();
+  expect(await stock.get()).toEqual([5, "t"]);
+});
 
 test("an idempotent call is retried although another write has overlapped it", async () => {
   const { stock, machines, steps, transfer } = await start();

@@ -130,3 +130,17 @@ test("the stored result of a session has the command's checksum", () => {
   expect(outcome).toEqual({ commandCrc: 0xfedcba98, text: '"é"' });
   expect(items.encodeResult!(outcome)).toEqual(stored);
 });
+
+test("a retry is not applied again after another write has taken its entry", async () => {
+  const items = createItems();
+  const detached = AsyncLocalStorage.snapshot();
+  const remote = await serve(await startServers(1), items, async (item, run) => {
+    if (run === 1) {
+      return items.write([item]);
+    }
+    await expect(items.write(["other"])).rejects.toMatchObject({ code: "DT_RAFT_RETRY_CHANGED" });
+    return detached(() => items.write([item]));
+  });
+  await expect(remote.add("a")).rejects.toMatchObject({ code: "DT_RAFT_OUTCOME_UNKNOWN" });
+  expect(items.state).toEqual(["a"]);
+});

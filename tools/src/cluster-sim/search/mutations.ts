@@ -302,9 +302,8 @@ export const MUTATIONS: readonly Mutation[] = [
     patches: [
       {
         file: "raft/node/pipeline/proposal-stage.js",
-        find: "        this.#hasCalls = true;\n        handleCall(new SessionCall(call, this, hasResponded), handler);",
-        replace:
-          "        handleCall(new SessionCall(call, this, hasResponded), handler);\n        this.#hasCalls = true;",
+        find: "        this.#hasCalls = true;\n        handleCall(attempt, handler);",
+        replace: "        handleCall(attempt, handler);\n        this.#hasCalls = true;",
       },
     ],
     failure: /^machine: write \d+ has the rows/u,

@@ -7,7 +7,15 @@ import { EntryType, RECORD_HEADER_BYTES, storedBytes } from "../../entry/record.
 
 /** Decides whether SESSION entries are applied. */
 export interface SessionGate {
-  admits(buf: Buffer, start: number, end: number, index: number, timestampMs: number): boolean;
+  admits(
+    buf: Buffer,
+    start: number,
+    end: number,
+    index: number,
+    timestampMs: number,
+    bizType: number,
+    level: number,
+  ): boolean;
   /** Receives the timestamp of every entry at feature level 1 and above. */
   readonly clock: { passTo(timestampMs: number): void };
 }
@@ -209,12 +217,13 @@ export class EntryCursor {
     const timestampMs = readUint64(buf, here + 28);
     // Used in the error if the entry is malformed.
     this.index = index;
-    if (!gate.admits(buf, start, here + length, index, timestampMs)) {
+    const bizType = buf.readUInt16BE(here + 10);
+    if (!gate.admits(buf, start, here + length, index, timestampMs, bizType, this.level)) {
       return false;
     }
     this.#isHeld = true;
     this.count++;
-    this.bizType = buf.readUInt16BE(here + 10);
+    this.bizType = bizType;
     this.timestampMs = timestampMs;
     this.start = start + SESSION_PREFIX_BYTES;
     this.end = here + length;

@@ -8,7 +8,7 @@ import {
   encodeSessions,
   type LogTime,
 } from "./session-codec.ts";
-import type { Session } from "./session.ts";
+import { MARK, type Session } from "./session.ts";
 
 /** Limits of a group's sessions. They determine eviction on every replica, so they must be constants, not options. */
 export const SESSION_LIMITS = {
@@ -36,6 +36,8 @@ export const Admission = {
   apply: "apply",
   /** It was already applied, and its result is stored. */
   repeated: "repeated",
+  /** An earlier attempt has left only a mark, so it may have been applied. */
+  marked: "marked",
   /** The session is unknown or expired, or the secret is wrong. The client is not told which. */
   expired: "expired",
   /** The client has already acknowledged the response. */
@@ -76,7 +78,15 @@ export class SessionTable {
   open({ secret, owner }: SessionOpening, index: number, timestampMs: number): void {
     this.#forgetUnused(timestampMs);
     const usedMs = this.clock.logMs;
-    this.#add({ id: index, secret, owner, usedMs, answered: 1, results: new Map() });
+    this.#add({
+      id: index,
+      secret,
+      owner,
+      usedMs,
+      answered: 1,
+      results: new Map(),
+      checksums: new Map(),
+    });
     if (this.#sessions.size > this.#limits.maxSessions) {
       this.#forgetOneOfMost();
     }
@@ -92,7 +102,7 @@ export class SessionTable {
   }
 
   /** Decides how to handle a call. A call with a wrong secret does not change the session. */
-  admit(call: SessionCallId, timestampMs: number): Admission {
+  admit(call: SessionCallId, timestampMs: number, replacesMark: boolean = false): Admission {
     this.#forgetUnused(timestampMs);
     const session = this.#sessions.get(call.session);
     if (session === undefined || session.secret !== call.secret) {
@@ -106,6 +116,12 @@ export class SessionTable {
     if (call.sequence >= session.answered + this.#limits.window) {
       return Admission.beyondWindow;
     }
+    if (session.results.get(call.sequence) === MARK) {
+      if (!replacesMark) {
+        return Admission.marked;
+      }
+      this.#discard(session, call.sequence, MARK);
+    }
     if (session.results.has(call.sequence)) {
       return Admission.repeated;
     }
@@ -116,17 +132,42 @@ export class SessionTable {
    * Stores the result of the most recently admitted call. Must be called before the next entry,
    * because eviction depends on the result and must not depend on batching.
    */
-  remember(call: SessionCallId, result: Buffer): void {
+  remember(call: SessionCallId, result: Buffer, checksum: number | null = null): void {
     const session = this.#sessions.get(call.session);
     if (session !== undefined) {
       this.#store(session, call.sequence, result);
+      if (checksum !== null) {
+        session.checksums.set(call.sequence, checksum);
+      }
       this.#makeRoom(session);
     }
   }
 
+  /** Records that a call without a result may be applied by another entry. */
+  mark(call: SessionCallId, timestampMs: number): void {
+    if (this.admit(call, timestampMs) === Admission.apply) {
+      this.remember(call, MARK);
+    }
+  }
+
+  isMarked(call: SessionCallId): boolean {
+    return this.#sessions.get(call.session)?.results.get(call.sequence) === MARK;
+  }
+
+  /** Whether the client has acknowledged the call's response, or has given up on it. */
+  isAnswered(call: SessionCallId): boolean {
+    return this.holds(call) && call.sequence < (this.#sessions.get(call.session)?.answered ?? 0);
+  }
+
   /** Returns the stored result of a call, or null. */
   resultOf(call: SessionCallId): Buffer | null {
-    return this.#sessions.get(call.session)?.results.get(call.sequence) ?? null;
+    const result = this.#sessions.get(call.session)?.results.get(call.sequence);
+    return result === undefined || result === MARK ? null : result;
+  }
+
+  /** Returns the checksum of the entry that gave the stored result, or null. */
+  checksumOf(call: SessionCallId): number | null {
+    return this.#sessions.get(call.session)?.checksums.get(call.sequence) ?? null;
   }
 
   encode(): Buffer {
@@ -253,10 +294,15 @@ export class SessionTable {
     session.answered = responded;
     for (const [sequence, result] of session.results) {
       if (sequence < responded) {
-        session.results.delete(sequence);
-        this.#count(session.share, -this.#sizeOf(result));
+        this.#discard(session, sequence, result);
       }
     }
+  }
+
+  #discard(session: Session, sequence: number, result: Buffer): void {
+    session.results.delete(sequence);
+    session.checksums.delete(sequence);
+    this.#count(session.share, -this.#sizeOf(result));
   }
 
   #store(session: Session, sequence: number, result: Buffer): void {

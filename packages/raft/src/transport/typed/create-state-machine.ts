@@ -13,6 +13,7 @@ import type { StateMachine } from "../../node/state-machine.ts";
 import { CommandWriter } from "./command-writer.ts";
 import { EntryKind, invalid, invalidState, ObjectReplica } from "./object-replica.ts";
 import { DECLINED, decodeOutcome, encodeOutcome, type Outcome, resultOf } from "./outcome.ts";
+import { reopenCall } from "../../node/sessions/session-call.ts";
 
 /** The argument of `createStateMachine`. */
 export interface StateMachineOptions<State, Command, Result> {
@@ -112,6 +113,7 @@ export function createStateMachine<State extends object, Command, Result>(
       const mayKeepChanges = group().logLevel < CHANGES_LEVEL;
       const outcome = await group().write(bytes);
       if (!allowChangedRetries && outcome.commandCrc !== crc32(bytes)) {
+        reopenCall();
         throw new RaftError({ code: "DT_RAFT_RETRY_CHANGED" });
       }
       return resultOf(outcome, mayKeepChanges) as Result;
@@ -145,6 +147,8 @@ export function createStateMachine<State extends object, Command, Result>(
       await replica.restoreSnapshot(chunks);
       outvotedIndex = 0;
     },
+    // `write` compares the commands, because their entries differ on every run.
+    allowChangedRetries: true,
     encodeResult: encodeOutcome,
     decodeResult: decodeOutcome,
     declinedResult: DECLINED,
