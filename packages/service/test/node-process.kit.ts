@@ -2,10 +2,7 @@
 import * as z from "zod";
 import { defineService, serve } from "../src/index.ts";
 
-const [members = "", nodeId, dataDir = "", sqliteVersion] = process.argv.slice(2);
-if (sqliteVersion !== undefined) {
-  Object.defineProperty(process.versions, "sqlite", { value: sqliteVersion });
-}
+const [members = "", nodeId, dataDir = ""] = process.argv.slice(2);
 
 /** For longer than the members keep a silent connection open. */
 function block(): void {

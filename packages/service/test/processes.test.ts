@@ -13,19 +13,11 @@ import { TIMEOUT } from "./cluster.kit.ts";
 const PROGRAM = fileURLToPath(new URL("node-process.kit.js", import.meta.url));
 
 describe("a database", () => {
-  test("completes a migration and a write that outlast the election timeout, and warns of another SQLite", async () => {
+  test("completes a migration and a write that outlast the election timeout", async () => {
     const directory = scratchDirectory();
     const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join();
-    let printed = "";
     for (const id of ["1", "2", "3"]) {
-      const node = spawn(process.execPath, [
-        PROGRAM,
-        members,
-        id,
-        join(directory, id),
-        ...(id === "3" ? ["3.0.1"] : []),
-      ]);
-      node.stderr.on("data", (text: Buffer) => (printed += String(text)));
+      const node = spawn(process.execPath, [PROGRAM, members, id, join(directory, id)]);
       onTestFinished(async () => void (node.kill("SIGKILL") && (await once(node, "exit"))));
     }
     await using slow = await until("a connection", () =>
@@ -34,9 +26,6 @@ describe("a database", () => {
       ),
     );
     expect([await slow.add(false), await slow.add(true), await slow.add(false)]).toEqual([1, 2, 3]);
-    await expect
-      .poll(() => printed)
-      .toMatch(/dt: a member runs another version of SQLite.*3\.0\.1/su);
   });
 
   test("reaches the disk when its store is synced", needsPrograms("strace"), async () => {

@@ -32,6 +32,8 @@ export async function openReplica(
   const { errors, logger } = errorLog();
   const replica = new Replica(service, 0, directory, logger);
   onTestFinished(() => replica.close());
+  // The entries of earlier releases record no version of SQLite.
+  replica.effects?.guard.trust(0);
   const machine = replica.stateMachine as Required<AsyncStateMachine<Buffer>>;
   const { store } = replica.stateMachine as AsyncStateMachine<Buffer>;
   await store?.load();

@@ -70,7 +70,7 @@ export function digestCore(s: CoreState): string {
   parts.push(s.electionDeadlineMs, s.heardLeaderMs, s.isStallExcused, s.recoveryWaitUntilMs ?? -1);
   parts.push(s.isLeaderDown, JSON.stringify(s.failover), JSON.stringify(s.logEnds));
   parts.push(s.term, s.vote, s.role, s.leaderId, s.commitIndex, s.appliedIndex, s.applyMs);
-  parts.push(s.postponedUntilMs, s.firstReplayableIndex);
+  parts.push(s.postponedUntilMs, s.firstReplayableIndex, s.wantedSnapshotIndex);
   parts.push(s.askedVotesMs, s.grantTo, s.hasOwnVote, s.termStartIndex, s.heartbeatDueMs);
   parts.push(
     s.heartbeatSentMs,

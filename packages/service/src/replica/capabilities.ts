@@ -49,7 +49,7 @@ export function migrationCapability(migration: unknown, at: number): string {
 }
 
 /** What a member announces beside its capabilities. These names are only compared, and never enabled. */
-export function factsOf({ state, migrations, methods }: ReplicatedService): string[] {
+export function factsOf({ migrations, methods }: ReplicatedService): string[] {
   const sources = migrations.flatMap((migration, at) =>
     typeof migration === "string"
       ? []
@@ -58,8 +58,7 @@ export function factsOf({ state, migrations, methods }: ReplicatedService): stri
   const writes = Object.values(methods).flatMap(({ kind, run }) =>
     kind === "write" ? String(run) : [],
   );
-  const facts = [...sources, sourceOf("the writes") + checksumOf(writes.join())];
-  return state === "sqlite" ? [SQLITE_VERSION + process.versions["sqlite"], ...facts] : facts;
+  return [...sources, sourceOf("the writes") + checksumOf(writes.join())];
 }
 
 /** Compares what two members announce. It does not detect a change in a function or a constant that a write uses. */

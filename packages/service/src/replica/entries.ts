@@ -9,7 +9,7 @@ export const EntryKind = { upgrade: 0, migration: 1, check: 2, effects: 3, part:
 export type Entry = Pick<
   EntryCursor,
   "bizType" | "buf" | "start" | "end" | "index" | "timestampMs"
-> & { readonly level?: number };
+> & { readonly level?: number; readonly term?: number };
 
 /** The result of an entry that was prepared on another state. It has changed nothing, and no session keeps it. */
 export const DECLINED: Buffer = Buffer.from("declined");

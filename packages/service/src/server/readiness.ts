@@ -67,17 +67,21 @@ function obstacleOf(
     }
     const isMember = members.some(({ nodeId }) => nodeId === node.configGroup.nodeId);
     const name = `shard ${shard} (group ${groupId + shard})`;
+    const group = isMember ? node.raft.group(groupId + shard) : null;
+    const { served, versions } = (group && SHARDS.get(group)) ?? {};
+    if (versions?.waitsForDeploy === true && group?.stopped === null && !needsUpgrade) {
+      continue;
+    }
     const problem = isMember ? problemOf(node, groupId + shard) : null;
     if (problem !== null) {
       return `${name} ${problem}`;
     }
-    const group = isMember ? node.raft.group(groupId + shard) : null;
-    const migration = group && SHARDS.get(group)?.migrationProblem();
+    const migration = served?.migrationProblem();
     if (migration) {
       const message = `${name} cannot use this version: ${messageOf(migration)}`;
       return migration instanceof Error ? new Error(message, { cause: migration.cause }) : message;
     }
-    const pending = needsUpgrade && group && SHARDS.get(group)?.pendingUpgrade();
+    const pending = needsUpgrade && served?.pendingUpgrade();
     if (pending) {
       return `${name} has not enabled ${pending}`;
     }
@@ -96,6 +100,9 @@ function problemOf({ raft }: RunningNode, groupId: number): string | null {
   }
   if (group.leader() === null) {
     return "has no leader";
+  }
+  if (group.stateMachine.blocked) {
+    return "waits for the leader's data, because it cannot verify an entry with this version of SQLite";
   }
   if (group.freshness().ageMs > group.options.electionTimeoutMaxMs) {
     return "has not caught up";

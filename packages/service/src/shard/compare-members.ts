@@ -6,8 +6,8 @@ const FIRST_MS = 125;
 const LAST_MS = 32_000;
 
 /**
- * After a start, records the code of each member in `context.lastCode`. Warns if a member runs another version of SQLite, which may
- * format or compute values differently. `reported` has the versions that this process has already named.
+ * After a start, records the code of each member in `context.lastCode`. While the log has inputs, warns if a member runs another
+ * version of SQLite, because `VersionGuard` covers only effects. `reported` has the versions that this process has already named.
  */
 export function compareMembers(
   context: ShardContext,
@@ -22,7 +22,12 @@ export function compareMembers(
       const version = capabilities
         ?.find((each) => each.startsWith(SQLITE_VERSION))
         ?.slice(SQLITE_VERSION.length);
-      if (version !== undefined && version !== own && !reported.has(version)) {
+      if (
+        version !== undefined &&
+        version !== own &&
+        !reported.has(version) &&
+        !context.replica.progress.hasEffects
+      ) {
         reported.add(version);
         const facts = { nodeId, version, ownVersion: own };
         logger.warn(

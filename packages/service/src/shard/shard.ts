@@ -113,7 +113,7 @@ export class Shard {
     call: Call,
   ): Promise<void> | undefined {
     const { replica, group } = this.#context;
-    if (replica.outvotedIndex > 0) {
+    if (replica.outvotedIndex > 0 || replica.stateMachine.blocked) {
       const leader = group.isLeader ? null : group.leader();
       call.fail(new RaftError({ code: "DT_RAFT_NOT_LEADER", leader }));
       return undefined;

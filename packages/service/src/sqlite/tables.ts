@@ -12,7 +12,7 @@ interface Table {
 }
 
 /** The user's ordinary tables. The storage of a virtual table depends on how the writes were batched, so it is left out. */
-function tablesOf(db: DatabaseSync): Table[] {
+export function tablesOf(db: DatabaseSync): Table[] {
   const query = db.prepare(`
     SELECT list.name, NOT wr AS hasRowid FROM pragma_table_list AS list
     WHERE schema = 'main' AND list.type = 'table' AND list.name NOT GLOB '_dt_*' AND list.name NOT GLOB 'sqlite_*'

@@ -99,7 +99,7 @@ export function onSnapshotSent(s: CoreState, to: NodeId, index: number): void {
  */
 export function onSnapshotReceived(s: CoreState, base: SnapshotBase): void {
   const isOld = base.index <= s.commitIndex && !s.isStateMissing;
-  if (s.role === Role.leader || isOld || base.index < s.log.firstIndex - 1) {
+  if (s.role === Role.leader || isOld || base.index < s.leastSnapshotIndex) {
     acknowledgeCommitted(s, s.leaderId, base.index);
     return;
   }

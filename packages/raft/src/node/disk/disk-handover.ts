@@ -37,7 +37,10 @@ export interface DiskHandoverParts {
   readonly writes: WriteStage;
   /** Null for a synchronous state machine. */
   readonly tasks: MachineTasks | null;
-  readonly stateMachine: Pick<StateMachine, "lacksSpace" | "spareBytes" | "outvotedIndex">;
+  readonly stateMachine: Pick<
+    StateMachine,
+    "lacksSpace" | "spareBytes" | "outvotedIndex" | "blocked"
+  >;
   readonly logger: Logger;
   readonly nowMs: () => number;
   /** How long a callback typically waits for the event loop. */
@@ -154,7 +157,7 @@ export class DiskHandover {
     const isSlow = isHigh && (tasks?.isBlocking === true || measuredMs >= this.#leastSlowMs());
     const slowMs = isSlow ? measuredMs : 0;
     // Leaders of every version avoid a member whose state machine has stalled.
-    const ms = this.#isOutvoted() ? STALLED_MS : slowMs;
+    const ms = this.#isOutvoted() || this.#parts.stateMachine.blocked ? STALLED_MS : slowMs;
     if (ms !== core.applyMs) {
       core.step({ kind: InputKind.applyLatency, ms }, nowMs, wallMs);
     }

@@ -26,6 +26,10 @@ export class SnapshotInstaller {
     this.#parts = parts;
   }
 
+  get isBusy(): boolean {
+    return this.#install !== null || this.#isRestoring;
+  }
+
   /** `sequence` identifies the write that resets the log to the snapshot, or is 0 if no reset is needed. */
   install(base: SnapshotBase, sequence: number): void {
     this.#install = { base, sequence };
@@ -46,7 +50,7 @@ export class SnapshotInstaller {
    */
   askForOne(nowMs: number, isReceiving: boolean): void {
     const { core, options, send } = this.#parts;
-    const isOnItsWay = this.#install !== null || this.#isRestoring || isReceiving;
+    const isOnItsWay = this.isBusy || isReceiving;
     if (isOnItsWay || !this.#isStateMissing() || core.leaderId === 0 || nowMs < this.#askAtMs) {
       return;
     }
@@ -59,7 +63,7 @@ export class SnapshotInstaller {
       status: SnapshotStatus.wanted,
       id: "",
       offset: 0,
-      index: core.firstIndex - 1,
+      index: core.leastSnapshotIndex,
     });
   }
 
@@ -70,7 +74,7 @@ export class SnapshotInstaller {
   /** The core learns of a restore only in the next turn. */
   #isStateMissing(): boolean {
     const { applies, core } = this.#parts;
-    return applies.appliedIndex < core.firstIndex - 1;
+    return applies.appliedIndex < core.leastSnapshotIndex;
   }
 
   #restore(): void {

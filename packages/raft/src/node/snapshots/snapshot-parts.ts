@@ -39,7 +39,7 @@ export interface SnapshotParts {
   readonly target: RestoreTarget;
   /** The first index that must be kept regardless of snapshots, or Infinity if there is none. */
   readonly firstRetainedIndex: () => number;
-  readonly stateMachine: Pick<StateMachine, "firstReplayableIndex" | "snapshotPauseMs">;
+  readonly stateMachine: Pick<StateMachine, "firstReplayableIndex" | "snapshotPauseMs" | "blocked">;
   readonly inspector: {
     postponeElections(ms: number): Promise<void>;
     ask(

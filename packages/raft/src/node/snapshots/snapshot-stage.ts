@@ -97,7 +97,7 @@ export class SnapshotStage implements SnapshotManagerEvents {
 
   /** Runs between turns, when the state machine is at the applied index. */
   onTick(): void {
-    const { clock, core, log, onInput } = this.#parts;
+    const { clock, core, log, onInput, stateMachine } = this.#parts;
     const nowMs = clock.nowMs();
     if (this.#sender?.isIdle === false) {
       this.#sender.onTick();
@@ -107,6 +107,11 @@ export class SnapshotStage implements SnapshotManagerEvents {
     if (log.firstIndex > core.firstIndex) {
       const { firstIndex } = log;
       onInput({ kind: InputKind.headDropped, firstIndex });
+    }
+    if (!this.#installer.isBusy) {
+      // Without a leader, the replica must be able to campaign, because only its log may be complete.
+      const { index = 0, wantsSnapshot = false } = stateMachine.blocked ?? {};
+      core.wantSnapshot(wantsSnapshot && core.leaderId !== 0 ? index : 0);
     }
     if (core.isStateMissing) {
       this.#installer.askForOne(nowMs, this.#receiver?.isActive === true);

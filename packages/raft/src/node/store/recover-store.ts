@@ -44,6 +44,11 @@ export async function recoverStore(
     return recoverState(parts, state);
   }
   if (wasRestoring) {
+    // A replica that could not apply an entry restores a snapshot, although its log is complete.
+    const recovered = await recoverState(parts, state);
+    if (recovered.snapshot !== null) {
+      return recovered;
+    }
     throw durable.failure(new Error("it holds part of a snapshot that has been deleted"));
   }
   if (loaded === null) {
