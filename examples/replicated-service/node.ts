@@ -6,8 +6,5 @@ const node = await serve(Seats, {
   members,
   nodeId: Number(id),
   dataDir: `data/${id}`,
-  denyKeyValue: true,
-  maxBlockMs: 5000,
-  isolateSlowMethods: true,
 });
 process.once("SIGINT", node.close).once("SIGTERM", node.close);

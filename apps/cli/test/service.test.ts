@@ -50,7 +50,6 @@ test("with TLS and logins, users call a service, and only administrators inspect
     members,
     dataDir: join(cwd, "data"),
     security,
-    denyKeyValue: true,
     logger: { debug() {}, info() {}, warn() {}, error() {} },
     group: STEADY,
   });
@@ -102,6 +101,7 @@ test("with TLS and logins, users call a service, and only administrators inspect
     expect(await failure("ann", ...argv)).toMatch(new RegExp(`DT_RPC_DENIED.*${hint}`, "su"));
   }
 
+  expect((await run("admin", "kv", "put", "a", "b")).code).toBe(0);
   const status = await run("admin", "service", "status");
   expect([status.code, status.stdout]).toEqual([
     0,

@@ -25,7 +25,7 @@ export type { GatewayOptions } from "./server/caller.ts";
 export type { ReadyOptions } from "./server/readiness.ts";
 export { type SecurityOptions, serviceSecurity } from "@dt/cluster";
 export { serve } from "./server/serve.ts";
-export type { ReplicaOptions, RunningReplica, ServedReplica } from "./server/serve-replica.ts";
+export type { ReplicaOptions, RunningReplica } from "./server/serve-replica.ts";
 export type { RpcServeOptions, RunningService } from "./server/serve-rpc.ts";
 export { serviceKind } from "./server/service-kind.ts";
 export type { Database, Query, SqliteDatabase, SqlValue } from "./sqlite/database.ts";

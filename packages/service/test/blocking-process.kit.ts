@@ -4,7 +4,7 @@ import { makeScramSecret, parseScramSecret, scramAuth, scramCredentials } from "
 import * as z from "zod";
 import { type Database, defineService, serve } from "../src/index.ts";
 
-const [members = "", nodeId, dataDir = "", maxBlockMs, isolates] = process.argv.slice(2);
+const [members = "", nodeId, dataDir = "", maxBlockMs, mode] = process.argv.slice(2);
 
 function count(db: Database, isEndless: boolean): number {
   process.stderr.write(isEndless ? "started an endless query\n" : "");
@@ -25,6 +25,9 @@ const Blocking = defineService({
   }),
 });
 
+if (mode === "inspected") {
+  process.getBuiltinModule("node:inspector").open(0, "127.0.0.1");
+}
 const secret = parseScramSecret(await makeScramSecret("secret", { iterations: 4096 }));
 const trusted = { members: new Set(["scram:node"]), admins: new Set<string>() };
 const running = await serve(Blocking, {
@@ -32,7 +35,7 @@ const running = await serve(Blocking, {
   nodeId: Number(nodeId),
   dataDir,
   maxBlockMs: maxBlockMs === undefined ? undefined : Number(maxBlockMs),
-  isolateSlowMethods: isolates === undefined ? undefined : true,
+  isolateSlowMethods: mode === "not isolated" ? false : undefined,
   // On a starved machine, a report must still arrive before the election.
   group: { electionTimeoutMinMs: 4000, electionTimeoutMaxMs: 5000 },
   security: {

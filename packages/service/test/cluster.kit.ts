@@ -11,7 +11,7 @@ import {
   type ConnectOptions,
   type ReplicaOptions,
   type ReplicatedService,
-  type ServedReplica,
+  type RunningReplica,
   serve,
 } from "../src/index.ts";
 
@@ -29,7 +29,7 @@ export function errorLog() {
 /** The nodes of a service in this process. */
 export class Cluster {
   readonly directory = scratchDirectory();
-  readonly nodes = new Map<number, ServedReplica>();
+  readonly nodes = new Map<number, RunningReplica>();
   readonly logs = new Map<number, ReturnType<typeof errorLog>["errors"]>();
   readonly warnings = new Map<number, string[]>();
   readonly endpoints: string;

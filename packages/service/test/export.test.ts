@@ -6,8 +6,11 @@ import { RaftClient } from "@dt/raft";
 import { until } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { type Database, defineService, importDatabase } from "../src/index.ts";
+import { DatabaseExport } from "../src/inspection/database-export.ts";
 import { exportService } from "../src/internal.ts";
+import { loadSqlite } from "../src/sqlite/connection.ts";
 import { Cluster, TIMEOUT } from "./cluster.kit.ts";
+import { openSqlite } from "./replica.kit.ts";
 
 const TARGET = { name: "notes", groupId: 2 };
 
@@ -23,6 +26,26 @@ function notes(migration: string | ((db: Database) => void)) {
     }),
   });
 }
+
+test("an export has no trace of deleted rows, and keeps the rowids", async () => {
+  const { directory, write } = await openSqlite("effects", [
+    `CREATE TABLE cards (number); CREATE INDEX numbers ON cards (number);
+    CREATE VIRTUAL TABLE new USING fts5 (number); CREATE VIRTUAL TABLE old USING fts4 (number);
+    WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500)
+    INSERT INTO cards SELECT iif(i = 7, 'kept', 'secret' || i) FROM n;
+    INSERT INTO new SELECT * FROM cards; INSERT INTO old SELECT * FROM cards; ANALYZE`,
+  ]);
+  for (const table of ["cards", "new", "old"]) {
+    write((db) => db.run(`DELETE FROM ${table} WHERE number <> 'kept'`));
+  }
+  const bytes = await buffer(new DatabaseExport(join(directory, "state.db")).chunks());
+  expect(["secret", "_dt_"].filter((text) => bytes.includes(text))).toEqual([]);
+  await writeFile(join(directory, "out.db"), bytes);
+  using db = new (loadSqlite().DatabaseSync)(join(directory, "out.db"), { returnArrays: true });
+  expect(db.prepare("SELECT cards.rowid, new.rowid FROM cards, new ('kept')").all()).toEqual([
+    [7, 7],
+  ]);
+});
 
 test("the import accepts an export, and an export that is canceled or interrupted leaves no copy", async () => {
   const Notes = notes("CREATE VIRTUAL TABLE notes USING fts5 (text); CREATE TABLE files (bytes)");

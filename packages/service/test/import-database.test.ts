@@ -1,11 +1,14 @@
-import { rmSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { chmodSync, cpSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { defineService, importDatabase } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
 import { Cluster } from "./cluster.kit.ts";
+import { openSqlite } from "./replica.kit.ts";
 
 const SOURCE = `
   CREATE TABLE orders (id INTEGER PRIMARY KEY AUTOINCREMENT, user REFERENCES users DEFERRABLE INITIALLY DEFERRED, twice AS (2 * id));
@@ -80,4 +83,47 @@ test("an import names a missing file, and rejects text that it would change", ()
   expect(run).not.toThrow();
   source.exec("INSERT INTO users VALUES (CAST(x'52656ee9' AS TEXT))");
   expect(run).toThrow('"users"."name" has text that is not UTF-8');
+});
+
+test.for(["is closed", "has a log", "has a log and its index"])(
+  "a file in WAL mode that %s is imported from a read-only directory",
+  async (state) => {
+    const live = scratchDirectory();
+    using source = new (loadSqlite().DatabaseSync)(join(live, "a b.db"));
+    source.exec("PRAGMA journal_mode = WAL; CREATE TABLE t (a); INSERT INTO t VALUES ('logged')");
+    if (state === "is closed") {
+      source.close();
+    }
+    const filter = (path: string): boolean => state.endsWith("index") || !path.endsWith("-shm");
+    const script = `
+      import { importDatabase } from "${new URL("../src/index.js", import.meta.url).href}";
+      const run = (...query) => console.log(...query);
+      const migration = importDatabase(process.argv[1]);
+      process.getBuiltinModule("node:sqlite");
+      // Permissions do not restrict root.
+      if (process.getuid() === 0) process.seteuid(65534);
+      migration({ run, get() {} });`;
+    // The other user may be unable to reach the scratch directory by its path.
+    const shared = mkdtempSync("/tmp/dt-read-only-");
+    onTestFinished(() => {
+      chmodSync(shared, 0o755);
+      rmSync(shared, { recursive: true });
+    });
+    cpSync(live, shared, { recursive: true, filter });
+    readdirSync(shared).forEach((name) => chmodSync(join(shared, name), 0o444));
+    chmodSync(shared, 0o555);
+    const argv = ["--input-type=module", "-e", script, join(shared, "a b.db")];
+    expect((await promisify(execFile)(process.execPath, argv)).stdout).toContain("logged");
+  },
+);
+
+test("an import in a log of inputs rebuilds its index, as it did when it was logged", async () => {
+  const file = join(scratchDirectory(), "old.db");
+  using source = new (loadSqlite().DatabaseSync)(file);
+  source.exec(`CREATE TABLE d (t); INSERT INTO d VALUES ('a');
+    CREATE VIRTUAL TABLE s USING fts5 (t, content = d)`);
+  for (const level of [5, 6]) {
+    const { read } = await openSqlite("checked inputs", [importDatabase(file)], undefined, level);
+    expect(read((db) => db.all("SELECT rowid FROM s ('a')"))).toEqual([{ rowid: 1 }]);
+  }
 });

@@ -5,14 +5,13 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
-import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { commandOf } from "../src/definition/description.ts";
 import {
   defineService,
   type Method,
   reject,
-  type RunningReplica,
   serviceKind,
   type StateBuilders,
 } from "../src/index.ts";
@@ -688,9 +687,3 @@ test.each(["state", "database"])(
     expect(new Set(ids).size).toBe(200);
   },
 );
-
-test("a wrapper of a replica needs only the members of 0.3.0", () => {
-  expectTypeOf<keyof RunningReplica>().toEqualTypeOf<
-    "node" | "endpoint" | "close" | typeof Symbol.asyncDispose
-  >();
-});

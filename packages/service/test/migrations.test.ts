@@ -266,7 +266,7 @@ describe("a release", () => {
     await node?.ready({ ...TIMEOUT, upgraded: true });
   });
 
-  test("ends the wait for readiness with failFast if a migration fails", async () => {
+  test("ends the wait for readiness if a migration fails", async () => {
     const service = defineService({
       name: "bad",
       database: "sqlite",
@@ -279,7 +279,10 @@ describe("a release", () => {
       dataDir: scratchDirectory(),
       logger: errorLog().logger,
     });
-    await expect(node.ready({ failFast: true })).rejects.toThrow("a migration failed");
+    await expect(node.ready()).rejects.toThrow("a migration failed");
+    const patient = node.ready({ failFast: false });
+    await node.close();
+    await expect(patient).rejects.toThrow("it is closing");
   });
 
   test.each([1, 3])("applies nothing on %i nodes if its last migration fails", async (count) => {

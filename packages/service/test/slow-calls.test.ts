@@ -63,7 +63,7 @@ function block(ms: number): void {
 
 describe("on three processes", () => {
   test("an endless read blocks only one node, which names it", async () => {
-    const { client, log, endlessRuns } = await startProcesses();
+    const { client, log, endlessRuns } = await startProcesses("Infinity", "not isolated");
     expect(await client.add(false)).toBe(1);
     await expect(client.count(true, { timeoutMs: 4000 })).rejects.toThrow("DT_RAFT_");
     expect(await client.count(false)).toBe(1);
@@ -73,7 +73,7 @@ describe("on three processes", () => {
   });
 
   test("with maxBlockMs, an endless read, write or live read ends only one process", async () => {
-    const { client, log, endlessRuns, restart } = await startProcesses("1500");
+    const { client, log, endlessRuns, restart } = await startProcesses("1500", "not isolated");
     await expect(client.count(true)).rejects.toMatchObject({ code: "DT_SERVICE_BLOCKED" });
     await restart();
     await expect(client.add(true)).rejects.toThrow("DT_SERVICE_BLOCKED");
@@ -93,14 +93,21 @@ describe("on three processes", () => {
     expect(log()).toMatch(/exceeded maxBlockMs.*"method":"add"/u);
   });
 
-  test("with isolateSlowMethods, other inputs do not run until the ended node is back", async () => {
-    const { client, restart } = await startProcesses("1500", "isolates");
+  test("by default, other inputs do not run until the ended node is back", async () => {
+    const { client, restart } = await startProcesses("1500");
     expect(await client.count(false)).toBe(0);
     await expect(client.count(true)).rejects.toMatchObject({ code: "DT_SERVICE_BLOCKED" });
     await expect(client.count(false)).rejects.toThrow("isolateSlowMethods disables it");
     expect(await client.add(false)).toBe(1);
     await restart();
     await expect.poll(() => client.count(false), { timeout: TIMEOUT.timeoutMs }).toBe(1);
+  });
+
+  test("a method may exceed maxBlockMs while an inspector is open", async () => {
+    const { client, log } = await startProcesses("1000", "inspected");
+    await expect(client.count(true, { timeoutMs: 1000 })).rejects.toThrow("DT_RAFT_");
+    await expect.poll(log).toContain("still blocking");
+    expect(log()).not.toContain("exceeded maxBlockMs");
   });
 
   test("other calls survive a frozen and a crashed leader, and only members report calls", async () => {

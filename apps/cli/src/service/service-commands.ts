@@ -84,7 +84,7 @@ export function registerServiceCommands(program: Command, context: CliContext): 
     .addHelpText(
       "after",
       notes(
-        "The file has every write that was acknowledged before the command. Its unused pages can contain deleted rows until you run `VACUUM` on it.",
+        "The file has every write that was acknowledged before the command. It has no deleted rows.",
       ),
     )
     .argument("<service>")

@@ -31,13 +31,9 @@ export interface LiveRead<Input, Result> {
 /** The `Caller` behind each client. */
 export const CALLERS: WeakMap<object, Caller> = new WeakMap();
 
-/**
- * A client with one function for each method. `close` fails the calls in flight, and is idempotent. With `CanWatch`, as `connect`
- * returns it, each read also has `watch`. Without it, a substitute in a test needs only the functions.
- */
-export type ServiceClient<S extends Service, CanWatch extends boolean = false> = {
-  readonly [Name in keyof S["methods"]]: Call<S["methods"][Name]> &
-    (CanWatch extends true ? Watch<S["methods"][Name]> : unknown);
+/** A client with one function for each method. Each read also has `watch`. `close` fails the calls in flight, and is idempotent. */
+export type ServiceClient<S extends Service> = {
+  readonly [Name in keyof S["methods"]]: Call<S["methods"][Name]> & Watch<S["methods"][Name]>;
 } & {
   close(): Promise<void>;
 } & AsyncDisposable;
@@ -59,7 +55,7 @@ export async function connect<S extends Service>(
   service: S | S["name"],
   endpoints: string,
   options: ConnectOptions = {},
-): Promise<ServiceClient<S, true>> {
+): Promise<ServiceClient<S>> {
   const { name, groupId = FIRST_GROUP } = (
     typeof service === "string" ? { name: service } : { ...service }
   ) as {
@@ -98,5 +94,5 @@ export async function connect<S extends Service>(
       key in members || typeof key === "symbol" ? members[key] : (members[key] = methodOf(key)),
   });
   CALLERS.set(client, caller);
-  return client as ServiceClient<S, true>;
+  return client as ServiceClient<S>;
 }

@@ -57,16 +57,14 @@ test("a misspelt shardBy does not compile with database", () => {
   expect(services.map(({ shardBy }) => shardBy)).toEqual(["acount", "acount"]);
 });
 
-test("a substitute for a database or a client needs neither values nor watch", () => {
+test("a substitute for a database needs no values", () => {
   const methods = ({ read }: StateBuilders<Database>) => ({
     count: read((db) => db.all`SELECT 1`.length),
   });
   const service = defineService({ name: "a", database: "sqlite", methods });
   type Client = ServiceClient<typeof service>;
-  type Substitute = { count(): Promise<number>; close(): Promise<void> } & AsyncDisposable;
   expectTypeOf<keyof Database>().toEqualTypeOf<"get" | "all" | "run">();
-  expectTypeOf<Substitute>().toExtend<Client>();
-  expectTypeOf<Awaited<ReturnType<typeof connect<typeof service>>>>().toExtend<Client>();
+  expectTypeOf<Awaited<ReturnType<typeof connect<typeof service>>>>().toEqualTypeOf<Client>();
   expect(Object.keys(service.methods)).toEqual(["count"]);
 });
 

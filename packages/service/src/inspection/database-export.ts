@@ -1,13 +1,16 @@
+import { once } from "node:events";
 import { createReadStream, rmSync } from "node:fs";
 import { rm, stat, statfs } from "node:fs/promises";
+import { Worker } from "node:worker_threads";
 import { LIMIT, Rejection } from "../errors.ts";
 import { loadSqlite } from "../sqlite/connection.ts";
-import { quote } from "../sqlite/tables.ts";
 
-const SUFFIXES = ["", "-wal", "-shm", "-journal"];
-const OWN_TABLES = "SELECT name FROM sqlite_schema WHERE type = 'table' AND name GLOB '_dt_*'";
+const RAW = ".raw";
+const SUFFIXES = ["", RAW].flatMap((file) =>
+  ["", "-wal", "-shm", "-journal"].map((end) => file + end),
+);
 
-/** Streams copies of a replica's database without dt's tables, one at a time. Writes continue meanwhile. */
+/** Streams copies of a replica's database without dt's tables and without deleted rows, one at a time. Writes continue meanwhile. */
 export class DatabaseExport {
   readonly #path: string;
   readonly #copy: string;
@@ -47,11 +50,16 @@ export class DatabaseExport {
     using view = new DatabaseSync(this.#path, { readOnly: true });
     // Without a transaction, each write would restart the copy.
     view.exec("BEGIN; SELECT count(*) FROM sqlite_schema");
-    await backup(view, this.#copy, { rate: 1000 });
-    using copy = new DatabaseSync(this.#copy);
-    copy.exec("PRAGMA synchronous = OFF; PRAGMA journal_mode = DELETE; PRAGMA secure_delete = ON");
-    for (const { name } of copy.prepare(OWN_TABLES).all()) {
-      copy.exec(`DROP TABLE ${quote(String(name))}`);
-    }
+    const copy = this.#copy + RAW;
+    await backup(view, copy, { rate: 1000 });
+    view.close();
+    // The application's preloaded modules must not run again.
+    const thread = new Worker(new URL("./export-thread.js", import.meta.url), {
+      workerData: { copy, target: this.#copy },
+      execArgv: [],
+      env: { ...process.env, NODE_OPTIONS: "" },
+    });
+    await once(thread, "exit");
+    await rm(copy);
   }
 }

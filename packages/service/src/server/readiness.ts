@@ -8,17 +8,20 @@ import { SHARDS } from "./service-kind.ts";
 
 const POLL_MS = 50;
 
-/** The options of `ServedReplica.ready`. */
+/** The options of `RunningReplica.ready`. */
 export interface ReadyOptions {
   /** How long to wait in milliseconds. 0 only checks, as a probe should. Default: until the node closes. */
   readonly timeoutMs?: number | undefined;
   /** Also waits until everything in this version is enabled on this node's replicas, even if that needs the deploy of other nodes. Default false. */
   readonly upgraded?: boolean | undefined;
-  /** With `database`, rejects as soon as a migration has failed. Default false: it waits, because the node retries the migration every 30 seconds. */
+  /**
+   * With `database`, rejects as soon as a migration has failed. The node keeps running, and retries the migration every 30 seconds.
+   * False waits for a retry that succeeds. Default true.
+   */
   readonly failFast?: boolean | undefined;
 }
 
-/** Implements `ServedReplica.ready`. */
+/** Implements `RunningReplica.ready`. */
 export async function whenReady(
   service: ReplicatedService,
   node: RunningNode,
@@ -28,7 +31,7 @@ export async function whenReady(
   const {
     timeoutMs = Infinity,
     upgraded = false,
-    failFast = false,
+    failFast = true,
   } = checker.resolve<ReadyOptions>(
     options,
     { timeoutMs: undefined, upgraded: undefined, failFast: undefined },

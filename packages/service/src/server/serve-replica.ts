@@ -84,7 +84,10 @@ export interface ReplicaOptions
   readonly advertise?: string | HostPort | undefined;
   /** The number of replicas with which each shard is created. Default: all members for one shard, and up to three for several. */
   readonly replicas?: number | undefined;
-  /** Every node also has the key-value tree of `dt/kv`, which any client can fill. This rejects its commands with DT_RPC_DENIED. Default false. */
+  /**
+   * Every node also has the key-value tree of `dt/kv`, which it keeps in memory. This rejects its commands with DT_RPC_DENIED, except
+   * for the administrators of `security`. Pass false to store keys beside the service. Default true.
+   */
   readonly denyKeyValue?: boolean | undefined;
 }
 
@@ -92,14 +95,10 @@ export interface ReplicaOptions
 export interface RunningReplica extends RunningService {
   /** The node of `dt/cluster`. `node.raft.groups()` has the status of its replicas. */
   readonly node: RunningNode;
-}
-
-/** The `RunningReplica` that `serve` returns. It has more functions, which a wrapper or a substitute need not implement. */
-export interface ServedReplica extends RunningReplica {
   /**
    * Resolves when all shards exist, and each replica on this node knows its leader and has caught up. With `database`, it
    * also tries this version's pending migrations on each replica, and the node is not ready while one fails. In a rolling deploy, wait for
-   * it before you stop the next node. Rejects with DT_SERVICE_UNAVAILABLE, which names the reason, at the timeout or when the node closes.
+   * it before you stop the next node. Rejects with DT_SERVICE_UNAVAILABLE, which names the reason, when a migration fails, at the timeout, or when the node closes.
    *
    * A follower does not wait until the migrations are applied, because they may need the next node of the deploy. To wait for that
    * at the first start or after the last node, set `upgraded`.
@@ -110,7 +109,7 @@ export interface ServedReplica extends RunningReplica {
 export async function serveReplica(
   service: ReplicatedService,
   options: ReplicaOptions,
-): Promise<ServedReplica> {
+): Promise<RunningReplica> {
   const { name } = service;
   const {
     logger: givenLogger,
@@ -119,7 +118,7 @@ export async function serveReplica(
     meter,
     replicas,
     gateways = options.security?.serverOptions.auth ? [] : ["anonymous:"],
-    denyKeyValue = false,
+    denyKeyValue = true,
     maxBlockMs,
     isolateSlowMethods,
     ...rest
@@ -168,7 +167,7 @@ export async function serveReplica(
         ...options.kinds,
         [name]: serviceKind(service, logger, { gateways, maxBlockMs, isolateSlowMethods }) as never,
       },
-      setup: denyKeyValue ? denyKeyValueCommands : undefined,
+      setup: denyKeyValue ? (open) => denyKeyValueCommands(open, options.security) : undefined,
     },
     { raft: { ...(interceptors && { interceptors }), ...(meter && { meter }) } },
   );

@@ -1,7 +1,7 @@
 import { is } from "@dt/codec/internal";
 import type { ReplicatedService, RpcService, Service } from "../definition/service.ts";
 import { checker } from "../errors.ts";
-import { type ReplicaOptions, type ServedReplica, serveReplica } from "./serve-replica.ts";
+import { type ReplicaOptions, type RunningReplica, serveReplica } from "./serve-replica.ts";
 import { type RpcServeOptions, type RunningService, serveRpc } from "./serve-rpc.ts";
 
 /** Starts a server for a service without state, and resolves when it listens. Rejects with DT_RPC_OPTIONS or DT_RPC_LISTEN. */
@@ -10,7 +10,7 @@ export function serve(service: RpcService, options: RpcServeOptions): Promise<Ru
  * Starts one node of a replicated service, and resolves when it listens. The nodes create the shards once all initial members
  * are running. Rejects with DT_RPC_OPTIONS or DT_SERVER_START.
  */
-export function serve(service: ReplicatedService, options: ReplicaOptions): Promise<ServedReplica>;
+export function serve(service: ReplicatedService, options: ReplicaOptions): Promise<RunningReplica>;
 export async function serve(
   service: Service,
   options: ReplicaOptions | RpcServeOptions,

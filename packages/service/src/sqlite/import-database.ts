@@ -1,11 +1,12 @@
 import { isUtf8 } from "node:buffer";
-import { accessSync, constants, existsSync, statSync } from "node:fs";
+import { accessSync, constants, existsSync, realpathSync, statSync } from "node:fs";
+import { pathToFileURL } from "node:url";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { is } from "@dt/codec/internal";
 import { checker, Rejection } from "../errors.ts";
 import { type Connection, CONNECTIONS, loadSqlite } from "./connection.ts";
 import type { Database } from "./database.ts";
-import { wordsOf } from "./sql-rules.ts";
+import { moduleOf } from "./sql-rules.ts";
 import { foldName, quote } from "./tables.ts";
 
 /** The rows of one INSERT have about this many values. Text and blobs count as one more value per `VALUE_BYTES`. */
@@ -15,6 +16,8 @@ const VALUE_BYTES = 64;
 const WITHOUT_ROWS = /^(?:fts5vocab|fts4aux|fts3tokenize)$/u;
 /** CORRUPT, NOTADB and IOERR_SHORT_READ. */
 const DAMAGED: ReadonlySet<unknown> = new Set([11, 26, 522]);
+/** CANTOPEN, READONLY_CANTINIT and READONLY_DIRECTORY. */
+const NEEDS_WRITES: ReadonlySet<unknown> = new Set([14, 1288, 1544]);
 /** The file of each migration that `importDatabase` has created. */
 const PATHS = new WeakMap<object, string>();
 /** Tables come first, including those that store a virtual table. Triggers must not run for the copied rows. */
@@ -32,7 +35,7 @@ const OLD_OBJECTS = `
 /**
  * Creates a migration that copies the schema and the rows of a SQLite file, for a service with `database`. Make it the first
  * one. Every node needs the file until the migration has run, and never opens it afterwards. `simulateService` and a new cluster need it again.
- * The file may have any size. Each shard gets all rows.
+ * The file may have any size. It may be in a read-only directory, with its `-wal` file if it has one. Each shard gets all rows.
  *
  * It keeps rowids, `AUTOINCREMENT` counters, indexes, views, triggers, statistics, and full-text and R-tree tables.
  * Every search gives the file's result, because full-text indexes are copied and not rebuilt.
@@ -47,6 +50,7 @@ export function importDatabase(path: string, ...rest: unknown[]): (db: Database)
   const migration = (db: Database): void => {
     const connection = CONNECTIONS.get(db);
     const exact = connection?.hasExactLevel === true ? connection : null;
+    // With `state: "sqlite"`, every replica ran the import itself. Its replay must rebuild the indexes, as 0.6.0 did.
     const isInput = connection?.recording === null;
     // This text lets the rows arrive in any order. Their foreign keys are checked at the end.
     db.run("PRAGMA foreign_keys = OFF");
@@ -55,8 +59,7 @@ export function importDatabase(path: string, ...rest: unknown[]): (db: Database)
     let source: DatabaseSync | undefined;
     let object: string | null = null;
     try {
-      source = new (loadSqlite().DatabaseSync)(path, { readOnly: true, readBigInts: true });
-      source.exec("BEGIN");
+      source = openSource(path);
       const objects = source.prepare(exact === null ? OLD_OBJECTS : OBJECTS).all();
       if (exact !== null) {
         checkLastPage(source, path);
@@ -113,6 +116,36 @@ export function importedBytes(migration: string | object): number {
   return path !== undefined && existsSync(path) ? statSync(path).size : 0;
 }
 
+/** Starts a read transaction. In WAL mode, even a reader creates files, which a read-only directory prevents. */
+function openSource(path: string): DatabaseSync {
+  try {
+    return startReading(path, "");
+  } catch (error) {
+    const real = realpathSync(path);
+    // Ignoring a rollback journal would import half a transaction.
+    if (
+      !NEEDS_WRITES.has((error as { errcode?: number }).errcode) ||
+      existsSync(`${real}-journal`)
+    ) {
+      throw error;
+    }
+    // With an exclusive lock, SQLite keeps the index of the log in memory. That VFS only pretends to lock.
+    const query = existsSync(`${real}-wal`) ? "vfs=unix-none" : "immutable=1";
+    return startReading(`${pathToFileURL(real).href}?${query}`, "PRAGMA locking_mode = EXCLUSIVE");
+  }
+}
+
+function startReading(location: string, setup: string): DatabaseSync {
+  const source = new (loadSqlite().DatabaseSync)(location, { readOnly: true, readBigInts: true });
+  try {
+    source.exec(`${setup}; BEGIN; SELECT count(*) FROM sqlite_schema`);
+    return source;
+  } catch (error) {
+    source.close();
+    throw error;
+  }
+}
+
 /** SQLite reads the missing end of a page as zeros. */
 function checkLastPage(source: DatabaseSync, path: string): void {
   const sql =
@@ -124,10 +157,6 @@ function checkLastPage(source: DatabaseSync, path: string): void {
 
 function findTable(name: string): string {
   return `SELECT 1 FROM sqlite_schema WHERE name = '${name}'`;
-}
-
-function moduleOf(sql: string): string | undefined {
-  return /^CREATE VIRTUAL\b.*?\bUSING\s+(\w+)/isu.exec(wordsOf(sql))?.[1]?.toLowerCase();
 }
 
 /** Adds a virtual table whose shadow tables have been copied, as SQLite's `.dump` does. */
@@ -147,7 +176,7 @@ function declareVirtual(connection: Connection, name: string, sql: string): void
   );
 }
 
-/** Programs may rely on the import to repair a stale full-text index, as in 0.5.0. */
+/** Only for the replay of an import in a log of inputs. */
 function refreshIndex(source: DatabaseSync, db: Database, name: string, sql: string): void {
   const module = moduleOf(sql) ?? "";
   if (!/^fts[345]$/u.test(module) || /\bcontent\s*=\s*(?:''|""|[,)])/iu.test(sql)) {

@@ -75,6 +75,11 @@ export function droppedTable(sql: string): string | null {
   return bare ?? bracketed ?? quoted?.replaceAll(mark + mark, mark) ?? null;
 }
 
+/** The module of a virtual table with this definition. */
+export function moduleOf(sql: string): string | undefined {
+  return /^CREATE VIRTUAL\b.*?\bUSING\s+(\w+)/isu.exec(wordsOf(sql))?.[1]?.toLowerCase();
+}
+
 export function kindOf(sql: string): StatementKind {
   const keywords = keywordsOf(sql);
   const first = /\w+/u.exec(keywords)?.[0].toUpperCase() ?? "";

@@ -13,7 +13,8 @@ const REFRESH_MS = 1000;
 export interface WatchdogOptions {
   /**
    * Ends the process with SIGKILL when a read, or a write with `database`, has run for this many milliseconds. A supervisor must
-   * restart it. The other nodes reject that call for a minute. Migrations have no limit. At least 1000. Default: no limit.
+   * restart it. The other nodes reject that call for a minute. Migrations have no limit, and neither has a process whose
+   * inspector is open. At least 1000, or `Infinity`. Default 30,000.
    *
    * Only a node that logs in with built-in credentials of `dt/rpc`, or without any, can report the call to the others.
    * Process 1 cannot kill itself, so a container needs an init process, as with `docker run --init`.
@@ -22,7 +23,7 @@ export interface WatchdogOptions {
   /**
    * While a method blocks a node, or has ended one that has not returned, all its calls wait on the other nodes. One method then cannot
    * take the majority, but its quick calls wait too. Five seconds after the node has ended, they fail with DT_SERVICE_BLOCKED.
-   * Default false: only the same call waits.
+   * With false, only the same call waits. Default true.
    */
   readonly isolateSlowMethods?: boolean | undefined;
 }
@@ -48,7 +49,7 @@ export class Watchdog {
     node: GroupNode,
     maxBlockMs: number,
     logger: Logger,
-    isolateSlowMethods: boolean = false,
+    isolateSlowMethods: boolean = true,
   ) {
     void startWatchdog(logger);
     this.#describe = () => {
@@ -58,7 +59,8 @@ export class Watchdog {
         groupId: group.groupId,
         isolatingId: isolateSlowMethods ? group.nodeId : undefined,
         methods: this.#methods,
-        maxBlockMs,
+        // A breakpoint blocks a method too.
+        maxBlockMs: isInspected() ? Infinity : maxBlockMs,
         peers: group.configuration.members
           .filter(({ nodeId }) => nodeId !== group.nodeId)
           .map(({ host, port }) => ({ host, port })),
@@ -97,6 +99,12 @@ export class Watchdog {
     clearInterval(this.#timer);
     thread?.postMessage([this.#id], []);
   }
+}
+
+function isInspected(): boolean {
+  return (
+    process.features.inspector && process.getBuiltinModule("node:inspector").url() !== undefined
+  );
 }
 
 /** A message to a thread cannot hold a Proxy, which some configuration libraries return. */
