@@ -168,12 +168,16 @@ export interface CommandTable {
    * command in logs, metrics and spans.
    */
   on(command: number, handler: Handler | AsyncHandler, name?: string | null): this;
-  /** Removes the handler of a command, if it has one. */
+  /** Like `on`, for a method whose command is derived from its name. Other such methods may have the same command. @internal */
+  onMethod(command: number, handler: Handler, name: string): void;
+  /** Whether `onMethod` can register this method. @internal */
+  acceptsMethod(command: number, name: string): boolean;
+  /** Removes the handler of a command, if it has one. That removes all methods with this command. */
   off(command: number): void;
   /** The handler of a command, or null. */
   find(command: number): Handler | null;
-  /** The name passed to `on`, such as "examples.chat.Chat/Join", or null. */
-  nameOf(command: number): string | null;
+  /** The name passed to `on`, such as "examples.chat.Chat/Join", or null. `methodId` selects among the methods of one command. */
+  nameOf(command: number, methodId?: number): string | null;
   /** Returns a table with only the names, for requests that are already in flight. */
   withoutHandlers(): CommandTable;
 }
@@ -202,6 +206,8 @@ export type AsyncHandler = (
  * A response is dropped and counted if the connection has closed, the deadline has passed, or the message is one-way.
  */
 export interface IncomingRequest {
+  /** Selects among the methods of one command. 0 if the caller has sent none. @internal */
+  readonly methodId: number;
   readonly connection: Connection;
   readonly command: number;
   /** 0 for no group. */

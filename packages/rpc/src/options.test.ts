@@ -34,7 +34,7 @@ describe("options", () => {
       nodeId: 0,
       clusterId: "",
       role: "",
-      capabilities: ["groups", "streams", "call-metadata"],
+      capabilities: ["groups", "streams", "call-metadata", "method-ids"],
     });
   });
 

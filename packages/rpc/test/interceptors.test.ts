@@ -327,7 +327,6 @@ describe("interceptors that only count", () => {
       onArrival: ({ command, isOneWay }) => void log.push(`arrival ${command} ${isOneWay}`),
       onAnswer: ({ command }, status, code, durationMs) =>
         void log.push(`response ${command} ${status} ${code} ${durationMs >= 0}`),
-      onRequest: () => void log.push("a request"),
     };
     const rejecting: Interceptor = {
       onRequest: ({ request }) => {

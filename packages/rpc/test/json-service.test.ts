@@ -158,7 +158,7 @@ test("a call adds to the client's metadata, and overrides it", async () => {
 });
 
 test.for([
-  [{ onRequest() {}, onAnswer() {} }, "interceptors[0].onRequest: cannot be combined"],
+  [{ onRequest() {}, onAnswer() {} }, "interceptors[0]: onRequest and onReply cannot be combined"],
   [() => {}, "interceptors[0]: has no hook"],
   [{ onReply() {}, onRequets() {} }, "interceptors[0].onRequets: unknown option"],
 ] as const)("an interceptor whose code would be skipped is rejected: %#", ([given, problem]) => {

@@ -66,7 +66,7 @@ describe("docs/internals/rpc-protocol.md", () => {
       nodeId: 0,
       clusterId: "",
       role: "",
-      capabilities: ["groups", "streams", "call-metadata"],
+      capabilities: ["groups", "streams", "call-metadata", "method-ids"],
     });
     await connecting;
     const wanted = conversation("Requests, responses and one-ways").filter(

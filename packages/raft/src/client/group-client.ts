@@ -91,7 +91,7 @@ export function createGroupClient<D extends ServiceDefinition>(
     return merged;
   };
   const methods: Record<string, unknown> = {};
-  for (const [key, command] of methodCommands(definition, commands)) {
+  for (const [key, { command, identity }] of methodCommands(definition, commands)) {
     const method = definition.methods[key] as MethodDefinition;
     const codec = method.requestType as MessageCodec<unknown>;
     const encode: Encode<unknown> = (writer, message) => encodeTyped(writer, { codec, message });
@@ -103,6 +103,7 @@ export function createGroupClient<D extends ServiceDefinition>(
       const merged = withDefaults(given);
       merged.session ??=
         session === true && merged.idempotent !== true && merged.anyMember !== true;
+      merged.method = identity;
       merged.describe ??= describe;
       merged.isEarlyRejection ??= merged.idempotent === true ? undefined : isEarlyRejection;
       return merged;
@@ -118,7 +119,7 @@ export function createGroupClient<D extends ServiceDefinition>(
         given ? optionsOf(given) : defaults,
       );
     const stream = (request: unknown, given?: StreamOptions): Responses<unknown> => {
-      const called = { command, encode, decode };
+      const called = { command, identity, encode, decode };
       if (typeof request === "function") {
         return client.stream(called, groupId, request as () => unknown, withDefaults(given));
       }

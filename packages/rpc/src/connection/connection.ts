@@ -6,7 +6,7 @@ import { ConnectionState, Pipeline, type PipelineDeps } from "./pipeline.ts";
 import { readNack } from "../wire/control-frames.ts";
 import { RpcError, withoutStack } from "../errors.ts";
 import { Command, ONE_WAY_BYTE, isRoute, noRoute } from "../wire/frame.ts";
-import { RequestExtension, type StreamOpening } from "../wire/extension.ts";
+import { RequestExtension, type StreamOpening, methodExtension } from "../wire/extension.ts";
 import { OrderedQueue } from "../util/ordered-queue.ts";
 import { isPromise } from "../util/is-promise.ts";
 import { Lifecycle } from "./lifecycle.ts";
@@ -39,6 +39,7 @@ export class Connection extends Caller implements api.Connection {
   context: unknown = null;
   readonly #deps: ConnectionDeps;
   readonly #callChain: CallChain | null;
+  readonly #checksMethodIds: boolean;
   readonly #pipeline: Pipeline;
   readonly #reader: SocketReader;
   readonly #lifecycle: Lifecycle;
@@ -54,6 +55,7 @@ export class Connection extends Caller implements api.Connection {
     super();
     this.peer = deps.peer;
     this.#deps = deps;
+    this.#checksMethodIds = deps.peer.capabilities.includes(Capability.methodIds);
     this.#callChain = deps.callChain;
     this.#nackListeners = new Listeners("onNack", deps.counters, deps.errorLog);
     const events: ReceiverEvents = {
@@ -194,9 +196,18 @@ export class Connection extends Caller implements api.Connection {
       );
       return 0;
     }
+    const method = parent?.outgoingMethod;
+    if (method?.isShared === true && !this.#checksMethodIds) {
+      const problem = `${method.name} shares its command with another method, and the peer cannot tell them apart; upgrade the peer`;
+      pipeline.outcome.fail(outcome, withoutStack({ code: "DT_RPC_SERVICE", problems: [problem] }));
+      return 0;
+    }
+    const methodId = method !== undefined && this.#checksMethodIds ? method.id : 0;
     const asksNote = parent !== null && parent.asksNote === true;
     const isPlain = traceparent === null && opening === null && !asksNote && json === null;
-    const extension = isPlain ? null : new RequestExtension(traceparent, opening, asksNote, json);
+    const extension = isPlain
+      ? methodExtension(methodId)
+      : new RequestExtension(traceparent, opening, asksNote, json, methodId);
     const { calls } = pipeline;
     return calls.start(command, groupId, limitMs, encode, argument, outcome, extension);
   }

@@ -1,6 +1,8 @@
 import { is } from "@dt/codec/internal";
 import { FIRST_USER_COMMAND, MAX_COMMAND } from "../wire/frame.ts";
 import { checker } from "../util/option-check.ts";
+import { methodId } from "../wire/method-id.ts";
+import { MethodHandlers } from "./method-handlers.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { IncomingRequest, AsyncHandler, Handler } from "../api.ts";
 import type * as api from "../api.ts";
@@ -17,7 +19,7 @@ export class CommandTable implements api.CommandTable {
   #lastCommand = -1;
   #lastHandler: Handler | null = null;
   /** Created lazily. */
-  #names: Map<number, string> | null = null;
+  #names: Map<number, string | MethodHandlers> | null = null;
   note: Encode<IncomingRequest> | null = null;
 
   on(command: number, handler: Handler | AsyncHandler, name: string | null = null): this {
@@ -39,6 +41,24 @@ export class CommandTable implements api.CommandTable {
     return this;
   }
 
+  onMethod(command: number, handler: Handler, name: string): void {
+    let shared = this.#names?.get(command);
+    if (!(shared instanceof MethodHandlers)) {
+      shared = new MethodHandlers();
+      this.on(command, shared.handle);
+      this.#names ??= new Map();
+      this.#names.set(command, shared);
+    }
+    shared.methods.push({ id: methodId(name), name, handler });
+  }
+
+  acceptsMethod(command: number, name: string): boolean {
+    const shared = this.#names?.get(command);
+    return shared instanceof MethodHandlers
+      ? shared.find(methodId(name)) === null
+      : this.find(command) === null;
+  }
+
   off(command: number): void {
     if (this.find(command) !== null) {
       this.#put(command, null);
@@ -54,13 +74,22 @@ export class CommandTable implements api.CommandTable {
     return this.#lastHandler;
   }
 
-  nameOf(command: number): string | null {
-    return this.#names?.get(command) ?? null;
+  nameOf(command: number, id: number = 0): string | null {
+    const named = this.#names?.get(command);
+    return (named instanceof MethodHandlers ? named.find(id)?.name : named) ?? null;
   }
 
   withoutHandlers(): CommandTable {
     const table = new CommandTable();
-    table.#names = this.#names;
+    // Methods must not keep their handlers alive.
+    table.#names =
+      this.#names &&
+      new Map(
+        Array.from(this.#names, ([command, named]) => [
+          command,
+          typeof named === "string" ? named : named.withoutHandlers(),
+        ]),
+      );
     return table;
   }
 

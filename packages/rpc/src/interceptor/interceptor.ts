@@ -29,8 +29,8 @@ export interface RequestInterceptor {
 }
 
 /**
- * Counts incoming requests cheaply. If an interceptor has either of these methods, its `onRequest` and `onReply` are
- * not called. Those need a context object per request, which costs a busy server several times as much.
+ * Counts incoming requests cheaply. An interceptor with either of these methods cannot have `onRequest` or
+ * `onReply`. Those need a context object per request, which costs a busy server several times as much.
  */
 export interface RequestCounter {
   /**

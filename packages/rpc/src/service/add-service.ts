@@ -19,7 +19,7 @@ type AnyImplementation = StreamMethod["implementation"];
 
 /**
  * Registers every method of a service in the command table of a server, client or group. Throws
- * DT_RPC_SERVICE and registers nothing if a method has no implementation or its command is taken.
+ * DT_RPC_SERVICE and registers nothing if a method has no implementation or is already registered, or if a chosen command is taken.
  * Throws DT_RPC_OPTIONS for arguments of the wrong type.
  */
 export function addService<D extends ServiceDefinition>(
@@ -32,18 +32,18 @@ export function addService<D extends ServiceDefinition>(
   const commands = methodCommands(definition, options.commands);
   const problems: string[] = [];
   const functions = implementation as unknown as Readonly<Record<string, unknown>>;
-  for (const [key, command] of commands) {
+  for (const [key, { command, identity }] of commands) {
     if (typeof functions[key] !== "function") {
       problems.push(`${definition.fullName}: no implementation of ${key}`);
     }
-    if (table.find(command) !== null) {
+    if (identity ? !table.acceptsMethod(command, identity.name) : table.find(command) !== null) {
       problems.push(`${definition.fullName}: command ${command} of ${key} is already registered`);
     }
   }
   if (problems.length > 0) {
     throw new RpcError({ code: "DT_RPC_SERVICE", problems });
   }
-  for (const [key, command] of commands) {
+  for (const [key, { command, identity }] of commands) {
     const method = definition.methods[key];
     if (method !== undefined) {
       const { requestStream, responseStream } = method;
@@ -63,7 +63,11 @@ export function addService<D extends ServiceDefinition>(
               implementation: call,
             })
           : unaryHandler(requestType, responseType, call);
-      table.on(command, handler, `${definition.fullName}/${method.name}`);
+      if (identity === undefined) {
+        table.on(command, handler, `${definition.fullName}/${method.name}`);
+      } else {
+        table.onMethod(command, handler, identity.name);
+      }
     }
   }
 }

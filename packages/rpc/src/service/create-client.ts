@@ -73,12 +73,13 @@ export function createClient<D extends ServiceDefinition>(
   checkCreateClient(definition, channel, options);
   const { groupId = 0, timeoutMs = 0, waitForConnection: waits = false } = options;
   const client: Record<string, unknown> = {};
-  for (const [key, command] of methodCommands(definition, options.commands)) {
+  for (const [key, { command, identity }] of methodCommands(definition, options.commands)) {
     const method = definition.methods[key];
     if (method !== undefined) {
       client[key] = callerOf(channel, {
         name: `${definition.fullName}/${method.name}`,
         command,
+        identity,
         groupId,
         timeoutMs,
         waitForConnection: waits,

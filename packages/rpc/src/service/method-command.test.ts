@@ -16,42 +16,37 @@ function service(...names: string[]): ServiceDefinition {
   return { name: "S", fullName: "p.S", methods };
 }
 
+function commandsOf(...args: Parameters<typeof methodCommands>): [string, number][] {
+  return Array.from(methodCommands(...args), ([key, { command }]) => [key, command]);
+}
+
 describe("the command of a method", () => {
   test("is derived only from its names, so any language can compute it", () => {
     expect(methodCommand("examples.chat.Chat", "Join")).toBe(
       32_768 + (crc32("examples.chat.Chat/Join") & 0x7fff),
     );
     expect(methodCommand("examples.chat.Chat", "Join")).toBe(48_601);
-    expect([...methodCommands(service("A", "B"))]).toEqual([
+    expect(commandsOf(service("A", "B"))).toEqual([
       ["A", methodCommand("p.S", "A")],
       ["B", methodCommand("p.S", "B")],
     ]);
   });
 
   test("can be set explicitly", () => {
-    expect([...methodCommands(service("A", "B"), { A: 300 })]).toEqual([
+    expect(commandsOf(service("A", "B"), { A: 300 })).toEqual([
       ["A", 300],
       ["B", methodCommand("p.S", "B")],
     ]);
   });
 
-  test("is rejected if it collides with a derived or explicit command", () => {
-    // Find two names whose CRC-32 values have the same low 15 bits.
-    const seen = new Map<number, string>();
-    let twins: [string, string] | null = null;
-    for (let index = 0; twins === null; index++) {
-      const name = `M${index}`;
-      const other = seen.get(methodCommand("p.S", name));
-      twins = other === undefined ? null : [other, name];
-      seen.set(methodCommand("p.S", name), name);
-    }
-    expect(() => methodCommands(service(...(twins as string[])))).toThrow(
-      expect.objectContaining({ code: "DT_RPC_SERVICE" }),
-    );
-    expect(methodCommands(service(...(twins as string[])), { [twins?.[0] ?? ""]: 300 }).size).toBe(
-      2,
-    );
+  test("comes with an id that any language can compute", () => {
+    expect(methodCommands(service("A")).get("A")?.identity?.id).toBe(949_729_462);
+  });
+
+  test("is rejected if it is explicit and collides", () => {
     expect(() => methodCommands(service("A", "B"), { A: 300, B: 300 })).toThrow(/A and B both/);
+    const A = methodCommand("p.S", "B");
+    expect(() => methodCommands(service("A", "B"), { A })).toThrow(/A and B both/);
   });
 
   test.each([15, 65_536, 1.5, "300"])("cannot be %s", (command) => {

@@ -92,7 +92,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
       responseStream ? connection.streamWindow : NO_MESSAGES,
       this,
       this,
-      sending(this.#options.metadata, this.#options.parent),
+      sending(this.#options.metadata, this.#options.parent, this.#method.identity),
     );
     // `onFail` has been called, and may have opened another stream.
     if (stream === null) {

@@ -12,7 +12,7 @@ import type { CallCompletion } from "../outgoing/call-completion.ts";
 import { failAtCaller, ofMethod, type RpcError, withMethod } from "../errors.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 import type { Metadata } from "../wire/metadata.ts";
-import { sending } from "../outgoing/call-parent.ts";
+import { sending, type MethodIdentity } from "../outgoing/call-parent.ts";
 import type { Connection } from "../api.ts";
 
 /** The description of a method for callers, with its types erased. */
@@ -20,6 +20,7 @@ export interface CalledMethod {
   /** For example "examples.chat.Chat/Join". Null for a call by command number. */
   readonly name: string | null;
   readonly command: number;
+  readonly identity?: MethodIdentity | undefined;
   readonly groupId: number;
   readonly timeoutMs: number;
   readonly waitForConnection: boolean;
@@ -106,7 +107,7 @@ export function callUnary(
       encodeTyped,
       new TypedMessage(method.requestType, request),
       completion,
-      sending(options.metadata, options.parent),
+      sending(options.metadata, options.parent, method.identity),
     );
   });
 }

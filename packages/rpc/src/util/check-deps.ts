@@ -33,12 +33,12 @@ const INTERCEPTOR: Rule = (value, name, problems) => {
   if (!Object.keys(HOOKS).some(has)) {
     problems.push(`${name}: has no hook; pass an object such as { onRequest }`);
   } else if (
-    has("onRequest") &&
+    (has("onRequest") || has("onReply")) &&
     (has("onArrival") || has("onAnswer")) &&
     !(value instanceof RpcMetrics)
   ) {
     problems.push(
-      `${name}.onRequest: cannot be combined with onArrival or onAnswer; use two interceptors`,
+      `${name}: onRequest and onReply cannot be combined with onArrival or onAnswer; use two interceptors`,
     );
   }
   const state = Object.entries(value as object).filter(([, field]) => typeof field !== "function");

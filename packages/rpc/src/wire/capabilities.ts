@@ -6,6 +6,8 @@ export const Capability = {
   streams: "streams",
   /** Requests may carry metadata. */
   metadata: "call-metadata",
+  /** Requests may carry a method id, and the peer checks it. */
+  methodIds: "method-ids",
   /** Bodies may be compressed with zstd or gzip. Announced only if compression is enabled. */
   zstd: "compression:zstd",
   gzip: "compression:gzip",
@@ -18,4 +20,5 @@ export const BUILT_IN_CAPABILITIES: readonly string[] = [
   Capability.groups,
   Capability.streams,
   Capability.metadata,
+  Capability.methodIds,
 ];

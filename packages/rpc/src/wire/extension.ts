@@ -12,8 +12,17 @@ import type { Encode } from "../outgoing/call-completion.ts";
  *   4 stream        request: opens a stream; u32 messages and u32 bytes of the opener's window
  *   5 note          request: empty, asks for a note; ok response: bytes defined by the command
  *   6 metadata      request: a JSON object of strings
+ *   7 method        request: u32 id of the called method
  */
-const Tag = { code: 1, detail: 2, traceparent: 3, stream: 4, note: 5, metadata: 6 } as const;
+const Tag = {
+  code: 1,
+  detail: 2,
+  traceparent: 3,
+  stream: 4,
+  note: 5,
+  metadata: 6,
+  method: 7,
+} as const;
 
 const BLOCK_HEADER_BYTES = 2;
 const FIELD_HEADER_BYTES = 3;
@@ -72,6 +81,8 @@ export class RequestExtension {
   readonly stream: StreamOpening | null;
   /** Asks for the note of the command table, if it has one. */
   readonly asksNote: boolean;
+  /** 0 for none. */
+  readonly methodId: number;
   /** JSON. Private, so that it is not logged with this object. */
   readonly #metadata: string | null;
 
@@ -80,7 +91,9 @@ export class RequestExtension {
     stream: StreamOpening | null,
     asksNote: boolean = false,
     metadata: string | null = null,
+    methodId: number = 0,
   ) {
+    this.methodId = methodId;
     this.traceparent = traceparent;
     this.stream = stream;
     this.asksNote = asksNote;
@@ -92,16 +105,38 @@ export class RequestExtension {
   }
 }
 
+const RECENT_BITS = 0x3ff;
+/** A direct-mapped cache, because most calls of typed services have no other field. */
+const recentMethods = Array.from({ length: RECENT_BITS + 1 }, (): RequestExtension | null => null);
+
+/** Returns an extension with only a method id, or null for id 0. */
+export function methodExtension(methodId: number): RequestExtension | null {
+  if (methodId === 0) {
+    return null;
+  }
+  const known = recentMethods[methodId & RECENT_BITS];
+  return known?.methodId === methodId
+    ? known
+    : (recentMethods[methodId & RECENT_BITS] = new RequestExtension(
+        null,
+        null,
+        false,
+        null,
+        methodId,
+      ));
+}
+
 export interface StreamOpening {
   readonly messages: number;
   readonly bytes: number;
 }
 
 const STREAM_BYTES = 8;
+const METHOD_BYTES = 4;
 
 /** Omits a traceparent that is not 55 bytes long. */
 export function writeRequestExtension(writer: ByteWriter, extension: RequestExtension): void {
-  const { traceparent, stream, asksNote, metadata } = extension;
+  const { traceparent, stream, asksNote, metadata, methodId } = extension;
   const blockStart = writer.pos;
   writer.u16(0);
   if (traceparent !== null) {
@@ -125,6 +160,11 @@ export function writeRequestExtension(writer: ByteWriter, extension: RequestExte
     writer.u16(utf8Length(metadata));
     writer.utf8(metadata);
   }
+  if (methodId !== 0) {
+    writer.u8(Tag.method);
+    writer.u16(METHOD_BYTES);
+    writer.u32(methodId);
+  }
   if (asksNote) {
     writer.u8(Tag.note);
     writer.u16(0);
@@ -145,6 +185,7 @@ export function readRequestExtension(
   let stream: StreamOpening | null = null;
   let asksNote = false;
   let metadata: string | null = null;
+  let methodId = 0;
   let pos = at + BLOCK_HEADER_BYTES;
   while (pos + FIELD_HEADER_BYTES <= after) {
     const tag = buf.readUInt8(pos);
@@ -161,11 +202,13 @@ export function readRequestExtension(
       asksNote = true;
     } else if (tag === Tag.metadata) {
       metadata = buf.toString("utf8", start, pos);
+    } else if (tag === Tag.method && pos - start >= METHOD_BYTES) {
+      methodId = buf.readUInt32BE(start);
     }
   }
   return traceparent === null && stream === null && !asksNote && metadata === null
-    ? null
-    : new RequestExtension(traceparent, stream, asksNote, metadata);
+    ? methodExtension(methodId)
+    : new RequestExtension(traceparent, stream, asksNote, metadata, methodId);
 }
 
 /** Writes the block of a successful response with a note. Throws a RangeError if the note reaches 64 KiB. */

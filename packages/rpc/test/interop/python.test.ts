@@ -28,7 +28,7 @@ test(
     const { stdout, stderr } = await run("python3", [CLIENT, String(port)], options);
     expect(stderr).toBe("");
     expect(stdout.trim().split("\n")).toEqual([
-      "capabilities groups streams call-metadata",
+      "capabilities groups streams call-metadata method-ids",
       "echo grüße",
       "group of the group",
       "no group 10 DT_RPC_GROUP_NOT_FOUND",

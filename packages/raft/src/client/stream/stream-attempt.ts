@@ -67,7 +67,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
       streamWindow,
       this,
       this,
-      sending(metadata),
+      sending(metadata, null, this.#method.identity),
     );
     this.#stream = stream;
     if (stream === null) {

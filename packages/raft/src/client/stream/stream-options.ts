@@ -9,6 +9,7 @@ import type {
   RpcError,
   ServiceDefinition,
 } from "@dt/rpc";
+import type { MethodIdentity } from "@dt/rpc/internal";
 
 /** Options for `RaftClient.stream`. */
 export interface StreamOptions {
@@ -54,6 +55,8 @@ export type StreamResponse<M extends MethodDefinition> = ResponseOf<M>;
 /** A server-streaming command with custom codecs. */
 export interface StreamCommand<Q, R> {
   readonly command: number;
+  /** @internal */
+  readonly identity?: MethodIdentity | undefined;
   readonly encode: Encode<Q>;
   readonly decode: Decode<R>;
 }
