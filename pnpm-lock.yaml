@@ -879,6 +879,9 @@ importers:
         specifier: workspace:*
         version: link:../rpc
     devDependencies:
+      '@dt/raft-log-file':
+        specifier: workspace:*
+        version: link:../raft-log-file
       '@dt/test-kit':
         specifier: workspace:*
         version: link:../../test-kit

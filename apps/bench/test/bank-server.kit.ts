@@ -72,9 +72,13 @@ const methods = ({ write, read }: Service.StateBuilders<Service.Database>) => ({
 });
 
 const definition = { name: "bank", migrations, methods };
+// Only 0.6.0 runs the version "inputs".
 const Bank =
   version === "inputs"
-    ? defineService({ ...definition, state: "sqlite" })
+    ? defineService({
+        ...definition,
+        ...({ state: "sqlite" } as unknown as { database: "sqlite" }),
+      })
     : defineService({ ...definition, database: "sqlite" });
 const error = (facts: { err?: unknown; reason?: unknown }, message: string): void =>
   void process.send?.(`${message}: ${String(facts.err ?? facts.reason)}`);

@@ -130,7 +130,6 @@ test(
     const isFilled = async () => (await bank.last()).extra !== null;
     const deploys = async () => {
       await progress();
-      await deploy("inputs", false);
       await deploy("switched", false);
       // The methods may change only after the leader has logged the switch.
       await until("the switch to effects", () => hasSwitched);

@@ -8,7 +8,7 @@ export const BLOCKED = "DT_SERVICE_BLOCKED";
 export const CONSTRAINT = "DT_SERVICE_CONSTRAINT";
 /** In a node's log: its replica got another result than the leader. It has stopped, unless the service ignores divergence. The message says how to continue. */
 export const DIVERGED = "DT_SERVICE_DIVERGED";
-/** The method threw another error. The server logs it. State in memory may have changed. */
+/** The method threw another error. The server logs it. */
 export const FAILED = "DT_SERVICE_FAILED";
 /** The input is not JSON, or does not match the schema. */
 export const INPUT = "DT_SERVICE_INPUT";
@@ -26,7 +26,7 @@ export const TOO_LARGE = "DT_SERVICE_TOO_LARGE";
 export const UNAVAILABLE = "DT_SERVICE_UNAVAILABLE";
 /** The server lacks the method or the feature, or has not enabled it yet. The message says what to upgrade. */
 export const UNSUPPORTED = "DT_SERVICE_UNSUPPORTED";
-/** The result is not JSON. State in memory may have changed. */
+/** The result is not JSON, or a write to state in memory has returned a new state or stored what a snapshot cannot hold. */
 export const VALUE = "DT_SERVICE_VALUE";
 /** In a node's log: its data needs another version of the service. The message says how to continue. */
 export const VERSION = "DT_SERVICE_VERSION";

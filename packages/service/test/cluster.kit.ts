@@ -17,6 +17,14 @@ import {
 
 export const TIMEOUT = { timeoutMs: 60_000 };
 
+/** Keeps a cluster at the level of 0.6.0, where the log has the inputs of writes. */
+export const LEVEL_6 = { group: { ...QUICK, maxLevel: 6 } };
+
+/** The definition that 0.6.0 made of `state: "sqlite"`. Below level 7, a new group of it logs inputs. */
+export function loggingInputs<S extends ReplicatedService>(service: S): S {
+  return { ...service, database: undefined };
+}
+
 /** A logger that keeps each error as its message and its fields. */
 export function errorLog() {
   const errors: ({ message: string } & Record<string, unknown>)[] = [];
@@ -33,7 +41,8 @@ export class Cluster {
   readonly logs = new Map<number, ReturnType<typeof errorLog>["errors"]>();
   readonly warnings = new Map<number, string[]>();
   readonly endpoints: string;
-  readonly #options: Partial<ReplicaOptions>;
+  /** Each start of a node reads them. */
+  readonly options: { -readonly [Name in keyof ReplicaOptions]?: ReplicaOptions[Name] };
 
   static async start(
     service: ReplicatedService,
@@ -47,7 +56,7 @@ export class Cluster {
 
   constructor(ports: readonly number[], options: Partial<ReplicaOptions>) {
     this.endpoints = ports.map((port) => `127.0.0.1:${port}`).join();
-    this.#options = options;
+    this.options = { ...options };
     onTestFinished(() => this.stopAll());
   }
 
@@ -68,7 +77,7 @@ export class Cluster {
       logger,
       group: QUICK,
     };
-    this.nodes.set(nodeId, await serve(service, { ...own, ...this.#options, ...options }));
+    this.nodes.set(nodeId, await serve(service, { ...own, ...this.options, ...options }));
   }
 
   /** Restarts these nodes with a version, each after the one before is ready. */

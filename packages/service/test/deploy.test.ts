@@ -1,9 +1,9 @@
 import { setImmediate } from "node:timers/promises";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { defineService, type ServiceClient } from "../src/index.ts";
-import { Cluster, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, LEVEL_6, TIMEOUT } from "./cluster.kit.ts";
 import {
   addSame,
   addUnique,
@@ -107,17 +107,16 @@ describe("a service with a database", () => {
     expect(await client.schema()).not.toContain("token");
   });
 
-  test("switches from inputs node by node, and a later member replays none of them", async () => {
-    const cluster = await Cluster.start(notes("inputs", [TABLE], addSame), 3);
+  test("switches from inputs at level 7, and a later member replays none of them", async () => {
+    const cluster = await Cluster.start(notes("inputs", [TABLE], addSame), 3, LEVEL_6);
     const client = await cluster.connect(V1);
-    await client.count();
-    await expect
-      .poll(() =>
-        cluster.warnings.get(1)?.filter((text) => text.includes('deploy database: "sqlite"')),
-      )
-      .toHaveLength(1);
     await client.add(-1);
     const calls = load(client);
+    await cluster.deploy(V1);
+    await expect(cluster.nodes.get(1)?.ready({ timeoutMs: 0, upgraded: true })).rejects.toThrow(
+      "effects in the log",
+    );
+    cluster.options.group = QUICK;
     await cluster.deploy(V1);
     const count = await calls.stop();
     // Until then, a node could replay a logged input with the changed write.
@@ -129,9 +128,6 @@ describe("a service with a database", () => {
     await cluster.lead(4);
     expect(await client.count()).toBe(count + 1);
     expect(cluster.logs.get(4)).toEqual([]);
-
-    await cluster.run(1, notes("inputs", [TABLE, COLUMN], addSame));
-    await expect.poll(() => cluster.logOf(1)).toContain("needs effects in the log");
   });
 
   test("serves while a migration fails, holds back new methods, and runs the corrected migration", async () => {

@@ -1,8 +1,8 @@
+import { partHead, partsOf } from "@dt/raft/internal";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Database } from "../src/index.ts";
-import { splitEffects } from "../src/replica/effect-log.ts";
 import { EntryKind } from "../src/replica/entries.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
 import { openReplica, openSqlite } from "./replica.kit.ts";
@@ -102,7 +102,9 @@ describe("effects", () => {
 
   test("in parts survive a restart, and are declined if a part is missing", async () => {
     const first = await open();
-    const { parts, last } = splitEffects(first.prepare(add("x".repeat(1000)))[0]!, 300);
+    const { seed, payload } = first.prepare(add("x".repeat(1000)))[0]!;
+    const parts = [...partsOf(seed, payload, 300)];
+    const last = partHead(seed, parts.length);
     parts.slice(0, -1).forEach((part) => first.apply(EntryKind.part, part));
     expect(first.apply(EntryKind.effects, last)).toBe("declined");
     parts.forEach((part) => first.apply(EntryKind.part, part));

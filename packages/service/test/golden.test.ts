@@ -10,10 +10,10 @@ import {
   importDatabase,
   type ReplicatedService,
 } from "../src/index.ts";
-import { CHECKED } from "../src/replica/capabilities.ts";
+import { CHECKED, EFFECTS } from "../src/replica/capabilities.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
 import { openReplica } from "./replica.kit.ts";
-import { seatsInDatabase, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
+import { seatsInDatabase, seatsInMemory } from "./seats.kit.ts";
 
 /** The `bizType` of the write `book` of the service `seats`. */
 const BOOK = 64908;
@@ -33,10 +33,10 @@ async function restore(service: ReplicatedService, state: string) {
   };
 }
 
-for (const { state, seats } of VARIANTS.slice(0, 2)) {
+for (const [state, seats] of Object.entries({ memory: seatsInMemory, SQLite: seatsInDatabase })) {
   test(`a stored snapshot and stored inputs open with state in ${state}`, async () => {
     const { replica, apply } = await restore(seats(), state);
-    expect(replica.progress.pending()).toEqual([CHECKED]);
+    expect(replica.progress.pending()).toEqual([CHECKED, EFFECTS]);
     expect(apply(BOOK, '["anonymous:",{"seat":7,"user":"bob"}]')).toMatch(/^TAKEN/u);
     expect(apply(BOOK, '["anonymous:",{"seat":8,"user":"bob"}]')).toBe(2);
     apply(0, '["checked inputs"]');
@@ -49,7 +49,7 @@ for (const { state, seats } of VARIANTS.slice(0, 2)) {
 }
 
 test("stored inputs keep their random values", async () => {
-  const { apply, code } = await restore(seatsInSqlite(), "sqlite");
+  const { apply, code } = await restore(seatsInDatabase(), "sqlite");
   apply(BOOK, '["anonymous:",{"seat":8,"user":"bob"}]');
   apply(BOOK, '{"c":"anonymous:","v":1,"f":0,"s":"a","i":{"seat":9,"user":"bob"}}');
   expect([code(8), code(9)]).toEqual([-565, -785]);
@@ -67,6 +67,23 @@ test("stored effects apply, and inputs after the switch are declined", async () 
   apply(1, "#b 2\n");
   expect(replica.progress.enabled).toContain("migration 2");
   expect(() => code(9)).toThrow("no such table");
+});
+
+test("stored changes of state in memory apply", async () => {
+  const { replica, machine, apply } = await openReplica(seatsInMemory());
+  // Seat 7, with the first part of an entry.
+  const snapshot =
+    "/w9BAyJ4WzEsMCw1LFsic3RhdGUgaW4gbWVtb3J5Iiwib25lIHNoYXJkIiwiY2hlY2tlZCBpbnB1dHMiLCJlZmZlY3RzIGluIHRoZSBsb2ciXSx7ImhlYWQiOiJhIiwibWFyayI6WzAsMF0sInVwZ3JhZGVJbmRleCI6MH1dO0kOIgNhbm46AkECIgFiQQFcCg1bImEiLCJiIiwiMiIsJAABJAACJAAD";
+  await machine.restoreSnapshot(Readable.from([Buffer.from(snapshot, "base64")]), 7);
+  apply(4, Buffer.from('#b 1\n[],[[0,0,8,"bob"]]]'));
+  expect(apply(3, Buffer.from("#b 2\n"))).toBe(2);
+  expect([...(replica.backend.state as Map<number, string>).values()]).toEqual(["ann", "bob"]);
+  const empty = Buffer.from("ff0f3b3a00", "hex");
+  apply(1, Buffer.concat([Buffer.from('=["b","c",["migration 1"]]\n'), empty]));
+  expect([replica.backend.state, replica.progress.enabled.has("migration 1")]).toEqual([
+    new Map(),
+    true,
+  ]);
 });
 
 test("stored effects of level 5 apply, and segments need all their parts", async () => {
@@ -106,7 +123,7 @@ test.each(["database", "state"] as const)(
     source.exec(golden.source);
     const service = defineService({
       name: "test",
-      ...({ [kind]: "sqlite" } as { database: "sqlite" }),
+      database: "sqlite",
       migrations: [importDatabase(file), ...golden.scripts],
       methods: () => ({}),
     });

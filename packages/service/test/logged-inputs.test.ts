@@ -15,12 +15,12 @@ import {
   serviceKind,
   type StateBuilders,
 } from "../src/index.ts";
-import { versionsOf } from "../src/replica/capabilities.ts";
+import { EFFECTS } from "../src/replica/capabilities.ts";
 import { encodeJson, EntryKind } from "../src/replica/entries.ts";
 import { InputLog } from "../src/replica/input-log.ts";
 import { InputWriter } from "../src/shard/input-writer.ts";
 import { ShardContext } from "../src/shard/shard-context.ts";
-import { Cluster } from "./cluster.kit.ts";
+import { Cluster, LEVEL_6, loggingInputs } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 
@@ -38,7 +38,6 @@ function wallet(
   return defineService({
     name: "wallet",
     state: (): Wallet => ({ balance: 100 }),
-    ignoreDivergence: false,
     ...options,
     methods: ({ write, read }) => ({ pay: pay(write), balance: read(({ balance }) => balance) }),
   });
@@ -46,8 +45,8 @@ function wallet(
 const withFee = (fee: number, options?: Parameters<typeof wallet>[1]) =>
   wallet((write) => write(z.int(), payWith(fee)), options);
 
-/** A version whose write has changed without a `version`, and rejects until its migration has run. */
-function withClosedWallet(ignoreDivergence: boolean | undefined) {
+/** A version whose write has changed, and rejects until its migration has run. */
+function withClosedWallet() {
   const guarded = (state: Wallet, price: number) => {
     if (!("isOpen" in state)) {
       throw reject("CLOSED");
@@ -55,7 +54,6 @@ function withClosedWallet(ignoreDivergence: boolean | undefined) {
     return (state.balance -= price);
   };
   return wallet((write) => write(z.int(), guarded), {
-    ignoreDivergence,
     migrations: [(state) => void Object.assign(state, { isOpen: true })],
   });
 }
@@ -71,25 +69,7 @@ const untilChecked = (cluster: Cluster, nodeId: number) =>
     return last !== write && String(last?.payload).includes(`,[${write?.index},`);
   });
 
-describe("state in memory", () => {
-  test("reports results that differ, and by default keeps its quorum", async () => {
-    let runs = 0;
-    const Counter = defineService({
-      name: "counter",
-      state: () => ({}),
-      methods: ({ write }) => ({ next: write(() => ++runs) }),
-    });
-    const cluster = await Cluster.start(Counter, 3);
-    const client = await cluster.connect(Counter);
-    const first = await client.next();
-    await until(
-      "the reports of two replicas",
-      () =>
-        [1, 2, 3].filter((id) => cluster.logOf(id).includes("ignoring a divergence")).length >= 2,
-    );
-    expect(await client.next()).toBeGreaterThan(first);
-  });
-
+describe("logged inputs of state in memory", () => {
   test.each([Error, TypeError])(
     "keeps its quorum when an edited write throws as on the leader (%#)",
     async (Thrown) => {
@@ -105,15 +85,13 @@ describe("state in memory", () => {
         }
         return (state.balance -= price);
       };
-      const V1 = wallet((write) => write(z.int(), before), { ignoreDivergence: undefined });
+      const V1 = wallet((write) => write(z.int(), before));
       const V2 = wallet((write) => write(z.int(), after), {
-        ignoreDivergence: undefined,
         migrations: [(state) => void (state.balance += 0)],
       });
-      const cluster = await Cluster.start(V1, 3);
+      const cluster = await Cluster.start(V1, 3, LEVEL_6);
       const client = await cluster.connect(V1);
       await client.pay(1);
-      await cluster.run(2, V2);
       await cluster.run(3, V2);
       await cluster.lead(1);
       await expect(client.pay(1000)).rejects.toMatchObject({ code: "DT_SERVICE_FAILED" });
@@ -125,15 +103,14 @@ describe("state in memory", () => {
     },
   );
 
-  test("by default stops a replica whose changed write lacks a field of its migration", async () => {
+  test("stops a replica whose changed write lacks a field of its migration", async () => {
     type Audited = Wallet & { prices: number[] };
-    const V1 = withFee(0, { ignoreDivergence: undefined });
+    const V1 = withFee(0);
     const audit = (state: Wallet, price: number) => (state as Audited).prices.push(price);
     const V2 = wallet((write) => write(z.int(), audit), {
-      ignoreDivergence: undefined,
       migrations: [(state) => void Object.assign(state, { prices: [] })],
     });
-    const cluster = await Cluster.start(V1, 3);
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.pay(1);
     await cluster.run(3, V2);
@@ -144,14 +121,13 @@ describe("state in memory", () => {
   });
 
   test("keeps an acknowledged write whose leader has crashed before its check", async () => {
-    const V1 = withFee(0, { ignoreDivergence: undefined });
+    const V1 = withFee(0);
     const audit = (state: Wallet, price: number) =>
       (state as Wallet & { prices: number[] }).prices.push(price);
     const V2 = wallet((write) => write(z.int(), audit), {
-      ignoreDivergence: undefined,
       migrations: [(state) => void Object.assign(state, { prices: [] })],
     });
-    const cluster = await Cluster.start(V1, 1);
+    const cluster = await Cluster.start(V1, 1, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.balance();
     const check = vi.spyOn(InputLog.prototype, "encodeCheck").mockReturnValue(encodeJson([]));
@@ -165,10 +141,10 @@ describe("state in memory", () => {
     expect(await client.balance()).toBe(99);
   });
 
-  test("by default stops a replica whose changed write rejects before its migration, and loses nothing", async () => {
-    const V1 = withFee(0, { ignoreDivergence: undefined });
-    const V2 = withClosedWallet(undefined);
-    const cluster = await Cluster.start(V1, 3);
+  test("stops a replica whose changed write rejects before its migration, and loses nothing", async () => {
+    const V1 = withFee(0);
+    const V2 = withClosedWallet();
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.pay(1);
     await cluster.run(3, V2);
@@ -182,11 +158,11 @@ describe("state in memory", () => {
   });
 
   test.each([
-    ["needs its migration", withClosedWallet(false)],
+    ["needs its migration", withClosedWallet()],
     ["has another result", wallet((write) => write(z.int(), (state) => (state.balance = 0)))],
   ])("a leader whose changed write %s transfers leadership to the majority", async (_, V2) => {
     const V1 = withFee(0);
-    const cluster = await Cluster.start(V1, 3);
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.pay(1);
     await cluster.deploy(V2, [3]);
@@ -202,11 +178,11 @@ describe("state in memory", () => {
   });
 
   test.each([
-    ["rejects before its migration", withClosedWallet(undefined)],
+    ["rejects before its migration", withClosedWallet()],
     ["has another result", wallet((write) => write(z.int(), (state) => (state.balance = 0)))],
   ])("a follower whose changed write %s serves no read before the check", async (_, V2) => {
-    const V1 = withFee(0, { ignoreDivergence: V2.ignoreDivergence });
-    const cluster = await Cluster.start(V1, 3);
+    const V1 = withFee(0);
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.pay(1);
     await cluster.deploy(V2, [3]);
@@ -220,7 +196,7 @@ describe("state in memory", () => {
 
   test("a digest between a changed write and its check does not outlast the rollback", async () => {
     const V1 = withFee(0);
-    const cluster = await Cluster.start(V1, 3);
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.pay(1);
     const check = vi.spyOn(InputWriter.prototype, "check").mockReturnValue();
@@ -248,7 +224,7 @@ describe("state in memory", () => {
   test("runs a migration once on the leader", async () => {
     let runs = 0;
     const Migrated = withFee(0, { migrations: [(state) => void (state.balance += ++runs)] });
-    const cluster = await Cluster.start(Migrated, 1);
+    const cluster = await Cluster.start(Migrated, 1, LEVEL_6);
     expect(await (await cluster.connect(Migrated)).pay(0)).toBe(101);
     expect(runs).toBe(1);
   });
@@ -256,7 +232,7 @@ describe("state in memory", () => {
   test("a leader with a changed write counts the code of a voter that has crashed", async () => {
     const V1 = withFee(0);
     const V2 = wallet((write) => write(z.int(), (state) => (state.balance = 0)));
-    const cluster = await Cluster.start(V1, 5);
+    const cluster = await Cluster.start(V1, 5, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.pay(1);
     await cluster.settled();
@@ -278,7 +254,7 @@ describe("state in memory", () => {
   });
 
   test("restores every write from the leader after its changed constant has stopped the majority", async () => {
-    const cluster = await Cluster.start(withFee(1), 3);
+    const cluster = await Cluster.start(withFee(1), 3, LEVEL_6);
     const client = await cluster.connect(withFee(1));
     await client.pay(9);
     await cluster.deploy(withFee(5), [3]);
@@ -300,13 +276,13 @@ describe("state in memory", () => {
     expect(await (await restored.connect(withFee(1))).pay(9)).toBe(66);
   });
 
-  test("stops by default once a write has a version", async () => {
+  test("stops a replica with another result", async () => {
     const Versioned = defineService({
       name: "versioned",
       state: () => ({}),
-      methods: ({ write }) => ({ draw: write(() => Math.random(), { version: 1 }) }),
+      methods: ({ write }) => ({ draw: write(() => Math.random()) }),
     });
-    const cluster = await Cluster.start(Versioned, 3);
+    const cluster = await Cluster.start(Versioned, 3, LEVEL_6);
     await (await cluster.connect(Versioned)).draw();
     await expect
       .poll(() => [1, 2, 3].map((id) => cluster.logOf(id)).join())
@@ -314,7 +290,7 @@ describe("state in memory", () => {
   });
 
   test("keeps its past when a write changes across a clean restart", async () => {
-    const cluster = await Cluster.start(withFee(1), 1);
+    const cluster = await Cluster.start(withFee(1), 1, LEVEL_6);
     const client = await cluster.connect(withFee(1));
     await client.pay(9);
     await cluster.group(1)?.takeSnapshot();
@@ -324,7 +300,7 @@ describe("state in memory", () => {
   });
 
   test("stops when a replay after a crash gives other results, and starts again in two ways", async () => {
-    const cluster = await Cluster.start(withFee(1), 1);
+    const cluster = await Cluster.start(withFee(1), 1, LEVEL_6);
     const client = await cluster.connect(withFee(1));
     await client.pay(9);
     await cluster.group(1)?.takeSnapshot();
@@ -346,27 +322,25 @@ describe("state in memory", () => {
     expect(await client.pay(1)).toBe(70);
   });
 
-  test("runs the previous version of a write until every member has the new one", async () => {
-    const second = (write: Write, previous?: Method) =>
-      write(z.int(), payWith(5), { version: 2, previous });
-    const Both = wallet((write) => second(write, write(z.int(), payWith(1))));
-    const cluster = await Cluster.start(withFee(1), 3);
-    const client = await cluster.connect(Both);
-    await client.pay(9);
-    await cluster.deploy(Both, [1, 2]);
-    await cluster.lead(1);
-    expect(await client.pay(9)).toBe(80);
-    await cluster.deploy(Both, [3]);
-    let balance = 80;
-    await expect.poll(async () => balance - (balance = await client.pay(0))).toBe(5);
+  describe("with the numbered versions of 0.6.0", () => {
+    const PAY = commandOf("wallet", "pay", withFee(5).methods.pay);
+    const enable = (...names: string[]) => [EntryKind.upgrade, encodeJson(names)] as const;
+    const pay = (v: number) => [PAY, encodeJson({ c: "", v, f: 0, s: "", i: 9 })] as const;
 
-    // A new member starts from a snapshot, so nobody needs the first version again.
-    await cluster.deploy(wallet(second));
-    await cluster.replace(3, 4, wallet(second));
-    await cluster.lead(4);
-    expect(await client.pay(0)).toBe(balance - 5);
-    await cluster.run(1, withFee(1));
-    await expect.poll(() => cluster.logOf(1)).toContain("needs version 2 of write pay");
+    test("runs and logs the newest version", async () => {
+      const { apply, replica } = await openReplica(withFee(5));
+      apply(...enable("checked inputs", "write pay", "version 2 of write pay"));
+      expect(apply(...pay(2))).toBe(86);
+      expect(String(replica.inputs.encodeWrite(PAY, "", "9", ""))).toContain('"v":2');
+      expect(() => apply(...pay(1))).toThrow("needs version 1 of write pay");
+    });
+
+    test("stops if it has run in place of an earlier version", async () => {
+      const { apply } = await openReplica(withFee(5));
+      apply(...enable("checked inputs", "write pay"));
+      apply(...pay(1));
+      expect(() => apply(...enable("version 2 of write pay"))).toThrow("Start dt 0.6.0");
+    });
   });
 
   test("logs no failed migration, so neither a rollback nor a correction meets it", async () => {
@@ -374,7 +348,7 @@ describe("state in memory", () => {
       state.balance = 0;
       throw new Error("a typing error");
     };
-    const cluster = await Cluster.start(withFee(1), 1);
+    const cluster = await Cluster.start(withFee(1), 1, LEVEL_6);
     const client = await cluster.connect(withFee(1));
     await client.pay(9);
     await cluster.run(1, withFee(1, { migrations: [fail] }));
@@ -391,7 +365,7 @@ describe("state in memory", () => {
   test("runs a corrected migration function only when every member has its text", async () => {
     const Failing = withFee(1, { migrations: [() => JSON.parse("{") as void] });
     const Corrected = withFee(1, { migrations: [(state) => void (state.balance *= 2)] });
-    const cluster = await Cluster.start(withFee(1), 2);
+    const cluster = await Cluster.start(withFee(1), 2, LEVEL_6);
     const client = await cluster.connect(Failing);
     await client.pay(9);
     await cluster.run(2, Failing);
@@ -419,7 +393,7 @@ describe("state in memory", () => {
       }),
       methods: ({ write }) => ({ add: write((state) => ++state.count) }),
     });
-    const cluster = await Cluster.start(Chain, 1);
+    const cluster = await Cluster.start(Chain, 1, LEVEL_6);
     const client = await cluster.connect(Chain);
     await client.add();
     await cluster.group(1)!.takeSnapshot();
@@ -455,7 +429,7 @@ describe("state in memory", () => {
         add: write((state) => ((state.value ??= create(state)), ++state.count)),
       }),
     });
-    const cluster = await Cluster.start(Service, 3);
+    const cluster = await Cluster.start(Service, 3, LEVEL_6);
     const client = await cluster.connect(Service);
     await client.add();
     await cluster.settled();
@@ -468,26 +442,24 @@ describe("state in memory", () => {
   });
 
   test("that differs from the majority neither leads nor serves, also after a restart, and the status names it", async () => {
+    let runs = 0;
     const Line = defineService({
       name: "line",
-      ignoreDivergence: false,
       state: () => [] as string[],
       methods: ({ write, read }) => ({
-        join: write(z.string(), (line, name) => line.push(name)),
+        // The mistake: the first replica that runs it stores another value.
+        join: write(z.string(), (line, name) => line.push(runs++ === 0 ? "wrong" : name)),
         first: read((line) => line[0]),
-        // The mistake: a read that changes the state.
-        sorted: read((line) => line.sort()),
       }),
     });
-    const cluster = await Cluster.start(Line, 3);
+    const cluster = await Cluster.start(Line, 3, LEVEL_6);
     const client = await cluster.connect(Line);
     await client.join("z");
     await client.join("a");
     await cluster.settled();
-    const wrong = await until("a read that changes the leader", async () => {
-      await client.sorted();
-      return [1, 2, 3].find((nodeId) => cluster.group(nodeId)?.isLeader);
-    });
+    const hasWrong = (nodeId: number) =>
+      String(cluster.group(nodeId)!.stateMachine.takeSnapshot!(6).next(4096)).includes("wrong");
+    const wrong = [1, 2, 3].find(hasWrong)!;
     await until(
       "the report",
       async () => (await client.join("b"), (cluster.group(wrong)?.status().divergedIndex ?? 0) > 0),
@@ -520,11 +492,11 @@ describe("state in memory", () => {
   });
 });
 
-describe('state: "sqlite"', () => {
+describe("logged inputs of a database", () => {
   const V1 = notes("inputs", [TABLE], addSame);
 
-  test("by default stops a replica before it stores the failure of a write that needs its migration", async () => {
-    const cluster = await Cluster.start(V1, 3);
+  test("stops a replica before it stores the failure of a write that needs its migration", async () => {
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.add(1);
     await cluster.settled();
@@ -532,7 +504,7 @@ describe('state: "sqlite"', () => {
     const V2 = notes("inputs", [TABLE, COLUMN], addWithToken);
     const check = vi.spyOn(InputWriter.prototype, "check").mockReturnValue();
     onTestFinished(() => check.mockRestore());
-    await cluster.deploy({ ...V2, ignoreDivergence: undefined }, [3]);
+    await cluster.deploy(V2, [3]);
     await client.add(2);
     await until("the failure before its check", () => cluster.logOf(3).includes("method failed"));
     const writers = new Set(check.mock.contexts as InputWriter[]);
@@ -552,7 +524,7 @@ describe('state: "sqlite"', () => {
       id % 2 === 0 ? addSame(db, id) : db.run`DELETE FROM missing`.changes;
     const Before = notes("inputs", [TABLE], add);
     const Edited = notes("inputs", [TABLE, COLUMN], (db, id) => add(db, id));
-    const cluster = await Cluster.start(Before, 3);
+    const cluster = await Cluster.start(Before, 3, LEVEL_6);
     const client = await cluster.connect(Before);
     await client.add(0);
     await cluster.deploy(Edited, [3]);
@@ -576,18 +548,20 @@ describe('state: "sqlite"', () => {
       migrations: string[],
       add: (db: Parameters<typeof addSame>[0], input: [number, string]) => number,
     ) =>
-      defineService({
-        name: "bulky",
-        state: "sqlite",
-        migrations,
-        methods: ({ write, read }) => ({
-          add: write(z.tuple([z.int(), z.string()]), add),
-          count: read((db) => db.all("SELECT 1 FROM notes").length),
+      loggingInputs(
+        defineService({
+          name: "bulky",
+          database: "sqlite",
+          migrations,
+          methods: ({ write, read }) => ({
+            add: write(z.tuple([z.int(), z.string()]), add),
+            count: read((db) => db.all("SELECT 1 FROM notes").length),
+          }),
         }),
-      });
+      );
     const Before = Bulky([TABLE], (db, [id]) => addSame(db, id));
     const After = Bulky([TABLE, COLUMN], (db, [id]) => addWithToken(db, id));
-    const cluster = await Cluster.start(Before, 3);
+    const cluster = await Cluster.start(Before, 3, LEVEL_6);
     const client = await cluster.connect(Before);
     await client.add([0, ""]);
     await cluster.settled();
@@ -607,7 +581,7 @@ describe('state: "sqlite"', () => {
   });
 
   test("does not store a failure whose check does not arrive", async () => {
-    const cluster = await Cluster.start(V1, 3);
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.add(1);
     const check = vi.spyOn(InputWriter.prototype, "check").mockReturnValue();
@@ -623,32 +597,31 @@ describe('state: "sqlite"', () => {
     expect(await client.count()).toBe(2);
   });
 
-  test("by default keeps a replica stopped that has stored the rejection of an acknowledged write", async () => {
-    const lenient = { ...V1, ignoreDivergence: undefined };
+  test("keeps a replica stopped that has stored the rejection of an acknowledged write", async () => {
     const V2 = notes("inputs", [TABLE, COLUMN], () => {
       throw reject("CLOSED");
     });
-    const leader = await openReplica(lenient);
-    const follower = await openReplica({ ...V2, ignoreDivergence: undefined });
+    const leader = await openReplica(V1);
+    const follower = await openReplica(V2);
     const applyBoth = (bizType: number, payload: Buffer) =>
       [leader, follower].map(({ apply }) => apply(bizType, payload));
-    applyBoth(EntryKind.upgrade, encodeJson(leader.replica.progress.pending()));
-    const add = V1.methods.add;
-    const write = leader.replica.inputs.encodeWrite(versionsOf("add", add)[0]!, "", "1", "seed");
-    expect(applyBoth(commandOf(V1.name, "add", add), write)).toEqual([
-      1,
-      expect.stringContaining("CLOSED"),
-    ]);
+    applyBoth(
+      EntryKind.upgrade,
+      encodeJson(leader.replica.progress.pending().filter((each) => each !== EFFECTS)),
+    );
+    const command = commandOf(V1.name, "add", V1.methods.add);
+    const write = leader.replica.inputs.encodeWrite(command, "", "1", "seed");
+    expect(applyBoth(command, write)).toEqual([1, expect.stringContaining("CLOSED")]);
     follower.replica.close();
 
-    const rolledBack = await openReplica(lenient, follower.directory);
+    const rolledBack = await openReplica(V1, follower.directory);
     expect(() => rolledBack.apply(EntryKind.check, leader.replica.inputs.encodeCheck())).toThrow(
       "DT_SERVICE_DIVERGED",
     );
   });
 
   test("stops a replica whose changed write stores other values, and rebuilds it as the error says", async () => {
-    const cluster = await Cluster.start(V1, 3);
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V1);
     await client.add(1);
     await cluster.settled();
@@ -666,18 +639,20 @@ describe('state: "sqlite"', () => {
   });
 });
 
-test.each(["state", "database"])(
-  "with %s in SQLite, shards draw different random values",
-  async (key) => {
+test.each(["inputs", "effects"])(
+  "with logged %s, shards draw different random values",
+  async (log) => {
     const Ids = defineService({
       name: "ids",
-      ...({ [key]: "sqlite" } as { state: "sqlite" }),
+      database: "sqlite",
       shards: 4,
       methods: ({ write }) => ({
         draw: write((db) => db.get`SELECT hex(randomblob(16)) AS id`?.["id"]),
       }),
     });
-    const client = await (await Cluster.start(Ids, 1)).connect(Ids);
+    const client = await (
+      await Cluster.start(log === "inputs" ? loggingInputs(Ids) : Ids, 1, LEVEL_6)
+    ).connect(Ids);
     const ids = [];
     for (let round = 0; round < 50; round++) {
       ids.push(

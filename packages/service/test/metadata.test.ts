@@ -44,7 +44,7 @@ test("reads and writes get it, and live reads with different metadata share no r
   expect(first.map(({ value }) => value)).toEqual(["a", "b"]);
 });
 
-test("a write that runs on every replica cannot read it, but an interceptor can", async () => {
+test("a write to state in memory and an interceptor can read it", async () => {
   const service = defineService({
     name: "memory",
     state: () => ({}),
@@ -56,6 +56,6 @@ test("a write that runs on every replica cannot read it, but an interceptor can"
     interceptors: [{ onRequest: ({ request }) => void seen.add(request.metadata?.["tenant"]) }],
   });
   await using client = await connect(service, server.endpoint, { timeoutMs: TIMEOUT_MS });
-  expect(await client.write(undefined, of("a"))).toBe("none");
+  expect(await client.write(undefined, of("a"))).toBe("a");
   expect(seen).toContain("a");
 });

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { type Database, defineService, serve } from "../src/index.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
-import { Cluster, errorLog, TIMEOUT } from "./cluster.kit.ts";
+import { Cluster, LEVEL_6, loggingInputs, errorLog } from "./cluster.kit.ts";
 import { type Format, openSqlite } from "./replica.kit.ts";
 
 const SHOP = `
@@ -206,13 +206,15 @@ test("several statements with a trigger in one call succeed or fail together", a
 });
 
 describe("a release", () => {
-  const shop = (format: "database" | "state", ...later: (string | ((db: Database) => void))[]) =>
-    defineService({
+  const shop = (format: "database" | "state", ...later: (string | ((db: Database) => void))[]) => {
+    const service = defineService({
       name: "shop",
-      ...({ [format]: "sqlite" } as { database: "sqlite" }),
+      database: "sqlite",
       migrations: [SHOP, ...later],
       methods: ({ write }) => ({ run: write(z.string(), (db, sql) => db.values(sql)) }),
     });
+    return format === "state" ? loggingInputs(service) : service;
+  };
   const inFunction = (script: string) => (db: Database) =>
     script
       .split(";")
@@ -231,7 +233,7 @@ describe("a release", () => {
   ] as const)(
     "with %s chooses foreign key actions by the SQL that each migration runs",
     async (format, pragma) => {
-      const cluster = await Cluster.start(shop(format), 1);
+      const cluster = await Cluster.start(shop(format), 1, LEVEL_6);
       const client = await cluster.connect(shop(format));
       await client.run("INSERT INTO customers (id, email) VALUES (2, 'bob')");
       await client.run("INSERT INTO invoices (customer) VALUES (2)");
@@ -253,18 +255,6 @@ describe("a release", () => {
       expect(await client.run("SELECT * FROM c")).toEqual([[1]]);
     },
   );
-
-  test("is upgraded only after the last node has switched to database", async () => {
-    const cluster = await Cluster.start(shop("state"), 2);
-    await (await cluster.connect(shop("state"))).run("SELECT 1");
-    await cluster.deploy(shop("database"), [1]);
-    const node = cluster.nodes.get(1);
-    await expect
-      .poll(() => node?.ready({ timeoutMs: 0, upgraded: true }).catch(String))
-      .toContain("has not enabled effects in the log");
-    await cluster.deploy(shop("database"), [2]);
-    await node?.ready({ ...TIMEOUT, upgraded: true });
-  });
 
   test("ends the wait for readiness if a migration fails", async () => {
     const service = defineService({

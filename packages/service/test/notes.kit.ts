@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import * as z from "zod";
 import { type Database, defineService, type StateBuilders } from "../src/index.ts";
+import { loggingInputs } from "./cluster.kit.ts";
 
 export const TABLE = "CREATE TABLE notes (id INTEGER PRIMARY KEY, text TEXT) STRICT";
 export const COLUMN = "ALTER TABLE notes ADD token TEXT";
@@ -35,13 +36,6 @@ export function notes(log: "effects" | "inputs", migrations: readonly string[], 
         .join(),
     ),
   });
-  return log === "effects"
-    ? defineService({ name: "notes", database: "sqlite", migrations, methods })
-    : defineService({
-        name: "notes",
-        state: "sqlite",
-        ignoreDivergence: false,
-        migrations,
-        methods,
-      });
+  const service = defineService({ name: "notes", database: "sqlite", migrations, methods });
+  return log === "effects" ? service : loggingInputs(service);
 }

@@ -1,6 +1,8 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { Readable } from "node:stream";
+import { deserialize, serialize } from "node:v8";
 import {
   ClusterAdmin,
   type ClusterSecurity,
@@ -26,7 +28,7 @@ import { defineService, serviceKind } from "../src/index.ts";
 import { serviceStatus } from "../src/internal.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
 import { Cluster, TIMEOUT } from "./cluster.kit.ts";
-import { seatsInMemory, seatsInSqlite, VARIANTS } from "./seats.kit.ts";
+import { seatsInMemory, seatsInDatabase, VARIANTS } from "./seats.kit.ts";
 
 const SMALL_LOG = {
   group: { ...QUICK, snapshotEveryEntries: 10, snapshotTailEntries: 0, tailBytes: 1 },
@@ -115,7 +117,7 @@ test("with logins, a method sees its caller, and only administrators change the 
 });
 
 test("the database is deleted with its group", async () => {
-  const Seats = seatsInSqlite();
+  const Seats = seatsInDatabase();
   const cluster = await Cluster.start(Seats, 1);
   await (await cluster.connect(Seats)).book({ seat: 1, user: "ann" });
   const files = () => globSync("**/state.db*", { cwd: cluster.directory });
@@ -126,7 +128,7 @@ test("the database is deleted with its group", async () => {
 });
 
 test("a replica whose database was edited reports it once", async () => {
-  const Seats = seatsInSqlite();
+  const Seats = seatsInDatabase();
   const cluster = await Cluster.start(Seats, 3);
   const client = await cluster.connect(Seats);
   await client.book({ seat: 1, user: "ann" });
@@ -155,30 +157,26 @@ test("a replica whose database was edited reports it once", async () => {
   ]);
 });
 
-test("state in memory reports a random value that no result shows, and a change before a throw", async () => {
-  const Broken = defineService({
-    name: "broken",
+test("a write to state in memory that throws has changed nothing", async () => {
+  const List = defineService({
+    name: "list",
     state: () => [] as number[],
-    methods: ({ write }) => ({
-      draw: write((list) => void list.push(Math.random())),
+    methods: ({ write, read }) => ({
       half: write(z.int(), (list, value) => {
         list.push(value);
         throw new Error("too late");
       }),
+      size: read((list) => list.length),
     }),
   });
-  const cluster = await Cluster.start(Broken, 3);
-  const client = await cluster.connect(Broken);
+  const cluster = await Cluster.start(List, 1);
+  await cluster.nodes.get(1)?.ready(TIMEOUT);
+  const client = await cluster.connect(List);
   await expect(client.half(1)).rejects.toMatchObject({
     code: "DT_SERVICE_FAILED",
-    mayHaveExecuted: true,
+    mayHaveExecuted: false,
   });
-  await client.draw();
-  await until(() =>
-    [1, 2, 3].every((nodeId) => (cluster.group(nodeId)?.status().divergedIndex ?? 0) > 0),
-  );
-  const problem = "half changed the state and then threw; the change remains";
-  expect(cluster.logs.get(1)).toContainEqual(expect.objectContaining({ problem }));
+  expect(await client.size()).toBe(0);
 });
 
 test("a leader that is found to differ while its group is quiescent transfers leadership", async () => {
@@ -188,7 +186,6 @@ test("a leader that is found to differ while its group is quiescent transfers le
     methods: ({ write, read }) => ({
       join: write(z.string(), (line, name) => void line.push(name)),
       first: read((line) => line[0] ?? ""),
-      spoil: read((line) => void (line[0] = "wrong")),
     }),
   });
   const cluster = await Cluster.start(Line, 3);
@@ -196,7 +193,9 @@ test("a leader that is found to differ while its group is quiescent transfers le
   await client.join("ann");
   // The next comparison then follows ten seconds after the first one.
   await pause(2000);
-  await client.spoil();
+  const { stateMachine } = [1, 2, 3].map((id) => cluster.group(id)!).find((g) => g.isLeader)!;
+  const [progress] = deserialize(stateMachine.takeSnapshot!(7).next(4096)!) as [string];
+  await stateMachine.restoreSnapshot!(Readable.from([serialize([progress, ["wrong"]])]), 7);
   await client.join("bob");
   await until(() =>
     [1, 2, 3].some((nodeId) => (cluster.group(nodeId)?.status().divergedIndex ?? 0) > 0),

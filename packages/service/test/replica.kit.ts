@@ -3,14 +3,7 @@ import { scratchDirectory } from "@dt/test-kit/scratch";
 import { onTestFinished } from "vitest";
 import { commandOf } from "../src/definition/description.ts";
 import { type Database, defineService, type ReplicatedService } from "../src/index.ts";
-import {
-  CHECKED,
-  EFFECTS,
-  isMethod,
-  isMigration,
-  type Version,
-  versionsOf,
-} from "../src/replica/capabilities.ts";
+import { CHECKED, EFFECTS, isMethod, isMigration } from "../src/replica/capabilities.ts";
 import type { Prepared, Work } from "../src/replica/effect-log.ts";
 import { DECLINED, encodeJson, EntryKind, failureOf } from "../src/replica/entries.ts";
 import { Replica } from "../src/replica/replica.ts";
@@ -71,19 +64,12 @@ export async function openSqlite(
   level = KNOWN_FEATURE_LEVEL,
 ) {
   let body: (db: Database) => unknown = () => null;
-  const base = { name: "test", migrations: migrations as string[] };
-  const service =
-    format === "effects"
-      ? defineService({
-          ...base,
-          database: "sqlite",
-          methods: ({ write }) => ({ run: write((db) => body(db)) }),
-        })
-      : defineService({
-          ...base,
-          state: "sqlite",
-          methods: ({ write }) => ({ run: write((db) => body(db)) }),
-        });
+  const service = defineService({
+    name: "test",
+    database: "sqlite",
+    migrations: migrations as string[],
+    methods: ({ write }) => ({ run: write((db) => body(db)) }),
+  });
   const opened = await openReplica(service, directory, level);
   const { replica, apply } = opened;
   const { progress, inputs, effects } = replica;
@@ -99,17 +85,16 @@ export async function openSqlite(
     return prepared;
   };
   const upgrade = (): unknown => {
-    const first = progress.pending().filter((each) => !isMigration(each) && !isMethod(each));
+    const wanted = () =>
+      progress.pending().filter((each) => format === "effects" || each !== EFFECTS);
+    const first = wanted().filter((each) => !isMigration(each) && !isMethod(each));
     if (format === "inputs of 0.3.0") {
-      return apply(
-        EntryKind.upgrade,
-        encodeJson(progress.pending().filter((each) => each !== CHECKED)),
-      );
+      return apply(EntryKind.upgrade, encodeJson(wanted().filter((each) => each !== CHECKED)));
     }
     if (!progress.enabled.has(format === "effects" ? EFFECTS : CHECKED)) {
       apply(EntryKind.upgrade, encodeJson(first));
     }
-    const enables = progress.pending();
+    const enables = wanted();
     const pending = migrations.slice(
       migrations.length - enables.filter((each) => isMigration(each)).length,
     );
@@ -138,13 +123,8 @@ export async function openSqlite(
         return apply(EntryKind.effects, (prepare(work(run))[0] as Prepared).payload);
       }
       body = run;
-      const payload = inputs.encodeWrite(
-        versionsOf("run", service.methods.run)[0] as Version,
-        "anonymous:",
-        "",
-        seed(),
-      );
-      return apply(commandOf("test", "run", service.methods.run), payload);
+      const command = commandOf("test", "run", service.methods.run);
+      return apply(command, inputs.encodeWrite(command, "anonymous:", "", seed()));
     },
     read: (run: typeof body): unknown => replica.backend.read((db) => run(db as Database)),
   };

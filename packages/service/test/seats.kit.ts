@@ -46,16 +46,11 @@ const SQL = {
   }),
 };
 
-export function seatsInSqlite(options: Options = {}): ReturnType<typeof seatsInMemory> {
-  return defineService({ ...options, ...SQL, state: "sqlite" });
-}
-
 export function seatsInDatabase(options: Options = {}): ReturnType<typeof seatsInMemory> {
   return defineService({ ...options, ...SQL, database: "sqlite" });
 }
 
 export const VARIANTS = [
   { state: "memory", seats: seatsInMemory },
-  { state: "SQLite", seats: seatsInSqlite },
   { state: "a database", seats: seatsInDatabase },
 ];

@@ -4,16 +4,7 @@ import * as z from "zod";
 import { defineService, type Method, type StateBuilders } from "../src/index.ts";
 import { simulateService } from "../src/testing/index.ts";
 import { holdsInDatabase, holdsInMemory } from "./holds.kit.ts";
-import {
-  addSame,
-  addUnique,
-  addWithToken,
-  COLUMN,
-  CORRECTED,
-  FAILING,
-  notes,
-  TABLE,
-} from "./notes.kit.ts";
+import { addSame, addWithToken, COLUMN, CORRECTED, FAILING, notes, TABLE } from "./notes.kit.ts";
 
 const SEEDS = (process.env["SIM_SEED"] ?? "1,7").split(",").map(Number);
 
@@ -24,12 +15,11 @@ describe.each(SEEDS)("with seed %i, the simulation", (seed) => {
     read: () => ["tokens", undefined] as const,
   };
 
-  test("switches to a database, and deploys changed writes, a rollback, and a failing and a corrected migration", async () => {
+  test("deploys changed writes, a rollback, and a failing and a corrected migration", async () => {
     const first = notes("effects", [TABLE], addSame);
-    const report = await simulateService(notes("inputs", [TABLE], addSame), {
+    const report = await simulateService(first, {
       ...load,
       deploys: [
-        first,
         notes("effects", [TABLE, COLUMN], addWithToken),
         first,
         notes("effects", [TABLE, COLUMN, FAILING], addWithToken),
@@ -44,13 +34,6 @@ describe.each(SEEDS)("with seed %i, the simulation", (seed) => {
       ],
     });
     expect(report.writes).toBeGreaterThan(200);
-  });
-
-  test("rejects a changed write whose input is logged", async () => {
-    const deploys = [notes("inputs", [TABLE], addUnique)];
-    await expect(
-      simulateService(notes("inputs", [TABLE], addSame), { ...load, deploys }),
-    ).rejects.toThrow("a write has changed");
   });
 
   test("rejects a last version whose migration fails", async () => {
@@ -73,11 +56,10 @@ describe.each(SEEDS)("with seed %i, the simulation", (seed) => {
       methods: ({ write, read }) => ({ add: add(write), tokens: read(({ count }) => count) }),
     });
   const once = (write: Write) => write(z.int(), (state) => void (state.count += 1));
-  const twice = (write: Write, previous?: Method) =>
-    write(z.int(), (state) => void (state.count += 2), { version: 2, previous });
+  const random = (write: Write) => write(z.int(), (state) => (state.count += Math.random()));
   const double = (state: Counter) => void (state.count *= 2);
 
-  test("deploys a failing migration, its rollback, its correction and a new version of a write to state in memory", async () => {
+  test("deploys a failing migration, its rollback, its correction and a changed write to state in memory", async () => {
     const failing = counter(once, (state) => {
       double(state);
       throw new Error("a typing error");
@@ -87,21 +69,21 @@ describe.each(SEEDS)("with seed %i, the simulation", (seed) => {
       counter(once),
       failing,
       counter(once, double),
-      counter((write) => twice(write, once(write)), double),
-      counter(twice, double),
+      counter(random, double),
+      counter(once),
     ];
     expect((await simulateService(counter(once), { ...load, deploys })).writes).toBeGreaterThan(
       200,
     );
   });
 
-  test("rejects a read that changes the state", async () => {
+  test("undoes what a read changes", async () => {
     const service = defineService({
       name: "counter",
       state: (): Counter => ({ count: 0 }),
       methods: ({ write, read }) => ({ add: once(write), tokens: read((state) => ++state.count) }),
     });
-    await expect(simulateService(service, load)).rejects.toThrow("a read changed the state");
+    expect((await simulateService(service, load)).writes).toBeGreaterThan(100);
   });
 });
 

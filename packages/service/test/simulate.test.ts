@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
-import { defineService, reject } from "../src/index.ts";
+import { defineService } from "../src/index.ts";
 import { simulateService } from "../src/testing/index.ts";
 import { VARIANTS } from "./seats.kit.ts";
 
@@ -40,26 +40,15 @@ describe("the simulation rejects", () => {
   });
 
   type State = { items: unknown[] };
-  let outside = 0;
 
   test.each<[string, (state: State, value: number) => unknown, RegExp]>([
-    ["a random result", () => Math.random(), /result/u],
-    ["a random state", ({ items }) => void (items[0] = Math.random()), /different states/u],
-    ["state outside the replica", ({ items }) => void (items[0] = ++outside), /different states/u],
     [
       "a class in the state",
       ({ items }) => void (items[0] = new URLSearchParams()),
       /an instance of URLSearchParams/u,
     ],
     ["an unexpected error", () => JSON.parse("{") as unknown, /run: method failed/u],
-    [
-      "a change before a rejection",
-      ({ items }, value) => {
-        items[0] = value;
-        throw reject("NO");
-      },
-      /run changed the state and then threw/u,
-    ],
+    ["a new state", ({ items }) => ({ items: [...items, 1] }), /returned a new state/u],
   ])("%s", async (_, run, message) => {
     const service = defineService({
       name: "broken",

@@ -3,7 +3,7 @@ import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
 import { defineService, type StateBuilders, type Database } from "../src/index.ts";
-import { Cluster } from "./cluster.kit.ts";
+import { Cluster, LEVEL_6, loggingInputs } from "./cluster.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 
 const FIRST = "CREATE TABLE items (name TEXT)";
@@ -13,21 +13,25 @@ const first = ({ write, read }: StateBuilders<Database>) => ({
     db.all<{ name: string }>`SELECT name FROM pragma_table_info('items')`.map(({ name }) => name),
   ),
 });
-const V1 = defineService({ name: "items", state: "sqlite", migrations: [FIRST], methods: first });
+const V1 = loggingInputs(
+  defineService({ name: "items", database: "sqlite", migrations: [FIRST], methods: first }),
+);
 const second = (migration: string) =>
-  defineService({
-    name: "items",
-    state: "sqlite",
-    migrations: [FIRST, migration],
-    methods: (builders) => ({
-      ...first(builders),
-      price: builders.write(
-        z.int(),
-        (db, price) => db.run`UPDATE items SET price = ${price}`.changes,
-      ),
-      total: builders.read((db) => db.get`SELECT sum(price) AS total FROM items`),
+  loggingInputs(
+    defineService({
+      name: "items",
+      database: "sqlite",
+      migrations: [FIRST, migration],
+      methods: (builders) => ({
+        ...first(builders),
+        price: builders.write(
+          z.int(),
+          (db, price) => db.run`UPDATE items SET price = ${price}`.changes,
+        ),
+        total: builders.read((db) => db.get`SELECT sum(price) AS total FROM items`),
+      }),
     }),
-  });
+  );
 const V2 = second("ALTER TABLE items ADD price");
 const unsupported = (text: string) => ({
   code: "DT_SERVICE_UNSUPPORTED",
@@ -35,22 +39,14 @@ const unsupported = (text: string) => ({
   message: expect.stringContaining(text) as unknown,
 });
 
-describe("an upgrade", () => {
+describe("an upgrade of logged inputs", () => {
   test("enables new methods and migrations when the last member has them", async () => {
-    const cluster = await Cluster.start(V1, 3);
+    const cluster = await Cluster.start(V1, 3, LEVEL_6);
     const client = await cluster.connect(V2);
     await client.add("apple");
     await expect(client.price(1)).rejects.toMatchObject(unsupported("has no method price"));
 
     await cluster.run(1, V2);
-    await cluster.lead(1);
-    await client.columns();
-    await expect(client.price(1)).rejects.toMatchObject(unsupported("node 2, node 3"));
-    await expect(client.total()).rejects.toMatchObject(unsupported("node 2, node 3"));
-    await cluster.lead(2);
-    await client.columns();
-    await expect(client.price(1)).rejects.toMatchObject(unsupported("has no method price"));
-
     await cluster.run(2, V2);
     await cluster.stop(3);
     await client.add("pear");
@@ -75,7 +71,7 @@ describe("an upgrade", () => {
   });
 
   test("whose migration fails leaves the old methods working, and can be corrected", async () => {
-    const cluster = await Cluster.start(V1, 1);
+    const cluster = await Cluster.start(V1, 1, LEVEL_6);
     const client = await cluster.connect(V2);
     await client.add("apple");
     await client.add("apple");

@@ -1,4 +1,4 @@
-// A service of dt/service with each kind of state.
+// A service of dt/service with each kind of state. The releases wrote the data of `sqlite` with `state: "sqlite"`.
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
 import { connect, defineService, serve, type RunningReplica } from "@dt/service";
@@ -19,7 +19,7 @@ const SERVICES = {
   }),
   sqlite: defineService({
     name: "seats",
-    state: "sqlite",
+    database: "sqlite",
     migrations: ["CREATE TABLE seats (user TEXT)", "ALTER TABLE seats ADD ticket TEXT"],
     methods: ({ write, read }) => ({
       book: write(z.string(), (db, user) => {

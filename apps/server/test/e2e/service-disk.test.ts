@@ -10,7 +10,7 @@ import { fillDisk, mountSmallDisk } from "./small-disk.ts";
 
 const Blobs = defineService({
   name: "blobs",
-  state: "sqlite",
+  database: "sqlite",
   migrations: ["CREATE TABLE blobs (id INTEGER PRIMARY KEY, bytes)"],
   methods: ({ write, read }) => ({
     add: write(z.int(), (db, size) => {

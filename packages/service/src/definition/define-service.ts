@@ -2,7 +2,7 @@ import { isAsyncFunction, isGeneratorFunction } from "node:util/types";
 import { is, isRecord, isStandardSchema } from "@dt/codec/internal";
 import { checker } from "../errors.ts";
 import { inspectState } from "@dt/raft/internal";
-import type { Database, SqliteDatabase } from "../sqlite/database.ts";
+import type { SqliteDatabase } from "../sqlite/database.ts";
 import { commandOf, describeCommand, FIRST_GROUP } from "./description.ts";
 import type { IfNoField, Mistake } from "./mistakes.ts";
 import type {
@@ -48,8 +48,8 @@ const REQUIRED = {
 };
 const RULES = {
   state: is.matching(
-    'a function or "sqlite"',
-    (state) => state === "sqlite" || typeof state === "function",
+    'a function; for SQLite, set database: "sqlite" instead',
+    (state) => typeof state === "function",
   ),
   database: is.matching('"sqlite"', (database) => database === "sqlite"),
   ignoreDivergence: is.boolean,
@@ -59,13 +59,11 @@ const RULES = {
   groupId: is.integer(FIRST_GROUP, 2 ** 32 - MAX_SHARDS),
 };
 
-const WRITE_DEFAULTS = { id: undefined, version: undefined, previous: undefined, dueAt: undefined };
-const METHOD_RULES = {
-  id: is.string,
-  version: is.integer(1),
-  dueAt: is.func,
-  previous: is.matching("created with write", (each) => isRecord(each) && each["kind"] === "write"),
-};
+const METHOD_RULES = { id: is.optional(is.string) };
+const WRITE_RULES = { ...METHOD_RULES, dueAt: is.optional(is.func) };
+const NO_VERSIONS =
+  "remove it, and keep only the newest function; a write can change in any deploy";
+const WRITE_REMEDIES = { version: NO_VERSIONS, previous: NO_VERSIONS };
 
 type InputsOf<M extends Methods> = {
   [Name in keyof M]: M[Name] extends Method<infer Input> ? Input : never;
@@ -93,13 +91,9 @@ export function defineService<M extends Methods, const Key extends string, _Mist
 export function defineService<M extends Methods>(
   options: ReplicatedOptions<SqliteDatabase, M> & { readonly database: "sqlite" },
 ): ReplicatedService<M>;
-/** The earlier form of `database`. The log carries each write's input, and the write runs on every replica. */
-export function defineService<M extends Methods>(
-  options: ReplicatedOptions<Database, M> & { readonly state: "sqlite" },
-): ReplicatedService<M>;
 /**
- * Defines a replicated service whose state is in memory. `state` creates the initial state, which must be equal on all nodes and
- * in all versions. It may contain plain objects, arrays, maps, sets, dates and typed arrays, but no other classes or functions.
+ * Defines a replicated service whose state is in memory. A write runs on the leader, and the log carries its changes, so methods can change
+ * between versions. `state` creates the initial state of a new shard; change the format of existing ones with `migrations`. It may contain plain objects, arrays, maps, sets, dates and typed arrays, but no other classes or functions.
  */
 export function defineService<State extends object, M extends Methods>(
   options: ReplicatedOptions<State, M> & { readonly state: () => State },
@@ -117,7 +111,7 @@ export function defineService<M extends Methods>(options: {
 export function defineService<M extends Methods, State = SqliteDatabase, NoCall = never>(
   options: Omit<ReplicatedOptions<State, M>, "methods"> & {
     readonly database?: "sqlite";
-    readonly state?: "sqlite" | (() => State);
+    readonly state?: () => State;
     readonly methods: (builders: StateBuilders<State> & CallBuilders) => M;
   },
 ): unknown extends NoCall
@@ -151,26 +145,24 @@ function builder(kind: Method["kind"]): (...args: unknown[]) => Method {
       { schema, run },
       { schema: is.matching("a Standard Schema", isStandardSchema), run: is.func },
     );
-    const defaults = kind === "write" ? WRITE_DEFAULTS : { id: undefined };
-    const { id, version, previous, dueAt } = checker.resolve<WriteOptions>(
-      options,
-      defaults,
-      METHOD_RULES,
+    const given = options as WriteOptions | undefined;
+    checker.check({ options }, { options: is.optional(is.object) });
+    checker.checkOptions<object>(
+      given,
+      kind === "write" ? WRITE_RULES : METHOD_RULES,
+      WRITE_REMEDIES,
     );
-    if (previous !== undefined && (previous.version ?? 1) >= (version ?? 1)) {
-      checker.reject([`version: must be above ${previous.version ?? 1}, the version of previous`]);
-    }
+    const { id, dueAt } = given ?? {};
     if (dueAt !== undefined && (hasSchema || isDeferred(dueAt))) {
       checker.reject(["dueAt: must be synchronous, and its write must have no input"]);
     }
-    const method = {
+    return {
       kind,
       schema: schema as Schema,
       run: run as Method["run"],
       id,
       ...(dueAt && { dueAt }),
     };
-    return version === undefined ? method : { ...method, version, previous };
   };
 }
 

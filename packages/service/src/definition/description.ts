@@ -43,14 +43,14 @@ export function describeCommand(service: string): number {
   return methodCommand(service, "dt.describe");
 }
 
-export function describe(service: Service): Description {
+export function describe(service: Service, rollsBack: boolean = false): Description {
   const methods = Object.entries(service.methods).map(([name, method]) => ({
     name,
     kind: method.kind,
     command: commandOf(service.name, name, method),
   }));
   const { shards = 1, shardBy, groupId } = service.state === undefined ? {} : service;
-  return { methods, shards, shardBy, groupId, rollsBack: service.state === "sqlite" };
+  return { methods, shards, shardBy, groupId, rollsBack };
 }
 
 /** The shard of an input: the CRC-32 of its key as UTF-8, modulo the number of shards. Null if it has no key. */

@@ -119,13 +119,8 @@ test("a result that is JSON only if it is null compiles, except with database", 
   const services: ReplicatedService[] = [
     defineService({ name: "a", database: "sqlite", methods: strict }),
     defineService({ name: "a", state, methods: ({ read }) => ({ last: read(() => at) }) }),
-    defineService({
-      name: "a",
-      state: "sqlite",
-      methods: ({ read }) => ({ last: read(() => ({ at })) }),
-    }),
   ];
-  expect(services).toHaveLength(3);
+  expect(services).toHaveLength(2);
 });
 
 test("a result that is JSON only if it is empty compiles, except with database", () => {

@@ -10,10 +10,7 @@ export type Schema<Input = unknown, Output = Input> = StandardSchema<Input, Outp
 export interface ReadContext {
   /** The caller's login as `kind:name`, such as `scram:alice` or `mtls:shop`. Without a login it is `anonymous:`. A gateway supplies its own value, and a timer has `timer:`. */
   readonly caller: string;
-  /**
-   * The `metadata` of the call, if it has any. It comes from the client, so verify it. It is not replicated, so a write
-   * with `state` never has it.
-   */
+  /** The `metadata` of the call, if it has any. It comes from the client, so verify it. Below feature level 7, only a write with `database` has it. */
   readonly metadata?: Metadata | undefined;
 }
 
@@ -38,7 +35,7 @@ export interface MethodOptions {
   readonly id?: string | undefined;
 }
 
-/** The options of a write. With `database`, only the newest version runs, so a write needs no `version`. */
+/** The options of a write. */
 export interface WriteOptions<State = never> extends MethodOptions {
   /**
    * Makes a write without input a timer. Returns when it is next due in milliseconds since the epoch, or null if nothing is due. The
@@ -52,13 +49,6 @@ export interface WriteOptions<State = never> extends MethodOptions {
    * with the cause, until a retry succeeds.
    */
   readonly dueAt?: ((state: State) => number | null | undefined) | undefined;
-  /**
-   * Raise it whenever you change what the write does to state in memory. The leader enables the new version when every member has
-   * it. After that, a node without it stops. Default 1.
-   */
-  readonly version?: number | undefined;
-  /** The earlier version, created with `write`. It runs until this one is enabled, and can be removed in a later deploy. */
-  readonly previous?: Method | undefined;
 }
 
 type MethodKind = "write" | "read" | "call";
@@ -139,12 +129,13 @@ type NotJson<Input, Result, Kind extends MethodKind> = [Result] extends [never]
 /** The argument of `methods` in a service with state. A method without input needs no schema. */
 export interface StateBuilders<State> {
   /**
-   * A synchronous method that changes the state. With `database`, it runs on the leader, possibly several times, and one run counts.
-   * With `state`, it runs once on every replica, so it must be deterministic. State in memory has no rollback, so the method must
-   * throw before it changes anything.
+   * A synchronous method that changes the state. It runs on the leader, possibly several times, and one run counts. If it throws, it changes nothing.
+   *
+   * In memory, the objects of the state are proxies, which `structuredClone` rejects. For `isDeepStrictEqual`, copy a map or a set first. Dates and
+   * typed arrays are copies, whose changes count. A call that reaches a typed array copies all of it.
    */
   readonly write: WriteBuilder<State>;
-  /** A synchronous method that runs on one replica and must not change the state. A client can also watch its result. */
+  /** A synchronous method that runs on one replica. It cannot change the state. A client can also watch its result. */
   readonly read: Builder<"read", [State], ReadContext>;
 }
 
@@ -182,8 +173,7 @@ export interface ReplicatedOptions<State, M extends Methods> {
   /**
    * Keeps a replica running and leading although it differs from the others. It only logs the difference, so acknowledged writes
    * may be lost. Set it to start a service whose replicas have stopped with DT_SERVICE_DIVERGED, and undo that afterwards.
-   * Default: false with `database` or if any write has a `version`. Otherwise, without this option, a replica with a different result
-   * usually logs an error and continues.
+   * Default false.
    */
   readonly ignoreDivergence?: boolean | undefined;
 }
@@ -199,8 +189,8 @@ export interface RpcService<M extends Methods = Methods> {
 export interface ReplicatedService<M extends Methods = Methods> {
   readonly name: string;
   readonly methods: M;
+  /** It is "sqlite" for a service with `database`. */
   readonly state: "sqlite" | (() => object);
-  /** Set if the log has the SQL of each write instead of its input. */
   readonly database?: "sqlite" | undefined;
   readonly ignoreDivergence?: boolean | undefined;
   readonly migrations: readonly (string | ((state: never) => void))[];
@@ -211,16 +201,3 @@ export interface ReplicatedService<M extends Methods = Methods> {
 
 /** Any result of `defineService`. */
 export type Service<M extends Methods = Methods> = RpcService<M> | ReplicatedService<M>;
-
-/**
- * Whether every divergence is final. It is not for a definition that 0.3.0 accepted, because its replicas may differ
- * harmlessly, as in a result of `Date.now()`.
- */
-export function isStrict({ ignoreDivergence, database, methods }: ReplicatedService): boolean {
-  if (ignoreDivergence !== undefined) {
-    return !ignoreDivergence;
-  }
-  return (
-    database !== undefined || Object.values(methods).some(({ version }) => version !== undefined)
-  );
-}

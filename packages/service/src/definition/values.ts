@@ -14,6 +14,10 @@ export function encodeValue(
   return encodeJson(value, subject, code === INPUT ? inputError : valueError);
 }
 
+export function encodeResult(result: unknown): string {
+  return encodeJson(result, "the result", valueError);
+}
+
 /** Decodes and validates the input of a call. Returns a promise only if the schema does. Fails with DT_SERVICE_INPUT. */
 export function readInput(
   schema: Schema<unknown>,

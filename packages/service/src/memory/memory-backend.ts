@@ -1,45 +1,45 @@
 import { buffer } from "node:stream/consumers";
 import { serialize } from "node:v8";
-import type { Logger, SnapshotSource } from "@dt/raft";
-import { MethodError, VALUE } from "../errors.ts";
-import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
-import type { Progress } from "../replica/progress.ts";
+import { isRecord } from "@dt/codec/internal";
+import type { SnapshotSource } from "@dt/raft";
 import {
+  ChangeLog,
   inspectState,
+  type PendingParts,
   restoreValue,
   snapshotOf,
   snapshotPauseOf,
   StateCheck,
 } from "@dt/raft/internal";
+import { MethodError, Rejection, VALUE } from "../errors.ts";
+import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
+import type { Progress } from "../replica/progress.ts";
 
-/** The number of values that are compared before and after a write that throws. */
-const CHECK_BUDGET = 2000;
-/** These checks take at most one part in this many of the time, after a burst of `CHECK_BURST_MS`. */
-const CHECK_SHARE = 200;
-const CHECK_BURST_MS = 20;
+/** The encoded result of a write, or the capabilities that an upgrade enables. */
+export type Note = string | readonly string[];
 
-/** Keeps the state in memory, and reports a method or a state that breaks the rules for it. */
+type Snapshot = [progress: string, state: object, pendingParts?: PendingParts];
+
+/** Keeps the state in memory. */
 export class MemoryBackend implements Backend {
   readonly remedy = "If the replica stops again while a majority runs, replace the node";
-  state: object;
+  readonly log: ChangeLog<object, Note>;
   canSave = true;
-  /** Checks the whole state around every write and read. */
-  isStrict = false;
   readonly #service: string;
-  readonly #logger: Logger;
-  readonly #reported = new Set<string>();
-  /** The checksum before the current write, or null if this write is not checked. */
-  #before: number | null = null;
   /** The state before a migration that no leader has tried. It is restored if the migration throws. */
   #saved: Buffer | null = null;
   /** The state after the last trial. */
   #tried: object | null = null;
-  #nextCheckMs = -Infinity;
+  /** Migrations run on a copy, which is made when the first one starts. */
+  #isOnCopy = false;
 
-  constructor(service: string, state: object, logger: Logger) {
+  constructor(service: string, state: object) {
     this.#service = service;
-    this.state = state;
-    this.#logger = logger;
+    this.log = new ChangeLog(state, (message) => new Rejection(VALUE, message));
+  }
+
+  get state(): object {
+    return this.log.state;
   }
 
   attach(progress: Progress): Storage {
@@ -47,11 +47,23 @@ export class MemoryBackend implements Backend {
       takeSnapshot: () => this.#takeSnapshot(progress),
       snapshotPauseMs: () => snapshotPauseOf(this.state),
       restoreSnapshot: async (chunks) => {
-        const [saved, state] = this.#decode(await buffer(chunks));
+        const [saved, state, pendingParts = null] = this.#decode(await buffer(chunks));
         progress.load(saved);
-        this.state = state;
+        Object.assign(this.log, { state, head: progress.head, pendingParts });
       },
     };
+  }
+
+  /** Runs `work`, whose migrations change a copy of the state. */
+  onCopy<T>(work: () => T): T {
+    const { state } = this.log;
+    this.#isOnCopy = true;
+    try {
+      return work();
+    } finally {
+      this.#isOnCopy = false;
+      this.log.state = state;
+    }
   }
 
   tryOut(work: () => void): boolean {
@@ -64,33 +76,33 @@ export class MemoryBackend implements Backend {
       work();
       this.#tried = this.state;
     } finally {
-      this.state = copy;
+      this.log.state = copy;
     }
     return true;
   }
 
   keepTrial(): boolean {
-    this.state = this.#tried ?? this.state;
+    this.log.state = this.#tried ?? this.state;
     return this.#tried !== null;
   }
 
   suspendForeignKeys(): void {}
 
   beginWrite({ seed }: WriteStart, isMigration: boolean): void {
-    const nowMs = performance.now();
     this.#saved = isMigration && typeof seed === "number" ? this.#serialized() : null;
-    this.#before = null;
     this.#tried = null;
-    if (!isMigration && (nowMs >= this.#nextCheckMs || this.isStrict)) {
-      this.#before = this.checksum(this.isStrict ? Infinity : CHECK_BUDGET, 0);
-      const fromMs = Math.max(this.#nextCheckMs, nowMs - CHECK_BURST_MS * CHECK_SHARE);
-      this.#nextCheckMs = fromMs + (performance.now() - nowMs) * CHECK_SHARE;
-    }
   }
 
   migrate(migrations: Iterable<Migration>): void {
+    const { log, state } = this;
     for (const migration of migrations) {
-      (migration as (state: unknown) => void)(this.state);
+      if (this.#isOnCopy && log.state === state) {
+        log.state = log.copy();
+      }
+      const result = (migration as (state: unknown) => unknown)(log.state);
+      if (this.#isOnCopy && isNewState(result, log.state)) {
+        throw new Rejection(VALUE, "a migration returned a new state; change the state in place");
+      }
     }
   }
 
@@ -98,33 +110,18 @@ export class MemoryBackend implements Backend {
 
   endWrite(failed: string | null, checksum: number): number {
     if (failed !== null && this.#saved !== null) {
-      this.state = restoreValue(this.#saved) as object;
-    } else if (
-      failed !== null &&
-      this.#before !== null &&
-      this.#before !== this.checksum(this.isStrict ? Infinity : CHECK_BUDGET, 0)
-    ) {
-      this.#report(`${failed} changed the state and then threw; the change remains`);
+      this.log.state = restoreValue(this.#saved) as object;
     }
     this.#saved = null;
     return checksum;
   }
 
   read<T>(method: (state: unknown) => T): T {
-    const before = this.isStrict ? this.checksum(Infinity, 0) : 0;
-    const result = method(this.state);
-    if (this.isStrict && before !== this.checksum(Infinity, 0)) {
-      this.#report("a read changed the state");
-    }
-    return result;
+    return this.log.read(method);
   }
 
   checksum(budget: number, seed: number): number {
-    const { checksum, problem } = inspectState(this.state, budget, seed);
-    if (problem !== null) {
-      this.#report(`the state cannot be saved: ${problem}`);
-    }
-    return checksum;
+    return inspectState(this.state, budget, seed).checksum;
   }
 
   close(): void {}
@@ -133,7 +130,8 @@ export class MemoryBackend implements Backend {
     const save = (): Buffer => {
       // It stays false if `serialize` throws for a value that the check has not reached.
       this.canSave = false;
-      const bytes = serialize([progress.save(), this.state]);
+      const { state, pendingParts } = this.log;
+      const bytes = serialize([progress.save(), state, ...(pendingParts ? [pendingParts] : [])]);
       this.canSave = true;
       return bytes;
     };
@@ -146,9 +144,9 @@ export class MemoryBackend implements Backend {
     });
   }
 
-  #decode(snapshot: Buffer): [progress: string, state: object] {
+  #decode(snapshot: Buffer): Snapshot {
     try {
-      return restoreValue(snapshot) as [string, object];
+      return restoreValue(snapshot) as Snapshot;
     } catch (cause) {
       if (!(cause instanceof RangeError)) {
         throw cause;
@@ -163,14 +161,15 @@ export class MemoryBackend implements Backend {
   #serialized(): Buffer | null {
     return new StateCheck(this.state).step(Infinity) === null ? serialize(this.state) : null;
   }
+}
 
-  #report(problem: string): void {
-    if (!this.#reported.has(problem)) {
-      this.#reported.add(problem);
-      this.#logger.error(
-        { service: this.#service, problem },
-        "service broke a rule for state in memory",
-      );
-    }
-  }
+/** Whether a migration has returned another object with all fields of the state, as a reducer does. */
+function isNewState(result: unknown, state: object): boolean {
+  const names = Object.keys(state);
+  return (
+    isRecord(result) &&
+    result !== state &&
+    names.length > 0 &&
+    names.every((name) => Object.hasOwn(result, name))
+  );
 }

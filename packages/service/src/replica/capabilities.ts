@@ -10,37 +10,19 @@ export const SQLITE_VERSION = "SQLite ";
 
 /** Names everything in a service that a group enables with an entry before it uses it. The names are stored in the log. */
 export function capabilitiesOf(service: ReplicatedService, shard: number): string[] {
-  const { shards, shardBy = "input", state, database } = service;
+  const { shards, shardBy = "input", state } = service;
   return [
     `state in ${state === "sqlite" ? "SQLite" : "memory"}`,
     shards === 1 ? "one shard" : `shard ${shard} of ${shards} by ${shardBy}`,
     CHECKED,
-    ...(database === undefined ? [] : [EFFECTS]),
+    EFFECTS,
     ...service.migrations.map(migrationCapability),
-    ...Object.entries(service.methods).flatMap(([name, method]) =>
-      versionsOf(name, method).map(({ capability }) => capability),
-    ),
+    ...Object.entries(service.methods).map(([name, method]) => methodCapability(name, method)),
   ];
 }
 
-/** One version of a method. */
-export interface Version {
-  readonly name: string;
-  readonly method: Method;
-  readonly number: number;
-  readonly capability: string;
-}
-
-/** The versions of a method, newest first. */
-export function versionsOf(name: string, newest: Method): Version[] {
-  const versions: Version[] = [];
-  const first = `${newest.kind} ${newest.id ?? name}`;
-  for (let method: Method | undefined = newest; method !== undefined; method = method.previous) {
-    const number = method.version ?? 1;
-    const capability = number === 1 ? first : `version ${number} of ${first}`;
-    versions.push({ name, method, number, capability });
-  }
-  return versions;
+export function methodCapability(name: string, { kind, id = name }: Method): string {
+  return `${kind} ${id}`;
 }
 
 /** A function has no checksum, because bundlers change its text. */
@@ -95,7 +77,7 @@ export function isMethod(capability: string): boolean {
 
 /** The enabled capabilities without which this version of the service must not use the data. */
 export function missingIn(own: readonly string[], enabled: readonly string[]): string[] {
-  const hasEffects = enabled.includes(EFFECTS) && own.includes(EFFECTS);
+  const hasEffects = enabled.includes(EFFECTS);
   const migrations = own.filter((each) => isMigration(each)).length;
   const mayLack = (capability: string): boolean => {
     if (isMigration(capability)) {
@@ -105,16 +87,15 @@ export function missingIn(own: readonly string[], enabled: readonly string[]): s
     if (!isMethod(capability)) {
       return false;
     }
-    const [number, write] = parseVersion(capability);
-    const isReplaced = enabled
-      .map((each) => parseVersion(each))
-      .some(([other, of]) => of === write && other > number);
-    return hasEffects || capability.startsWith("read ") || isReplaced;
+    return (
+      hasEffects || capability.startsWith("read ") || own.includes(parseVersion(capability)[1])
+    );
   };
   return enabled.filter((each) => !own.includes(each) && !mayLack(each));
 }
 
-function parseVersion(capability: string): [number: number, method: string] {
+/** Up to 0.6.0, a write could have numbered versions, which the log enabled one after the other. */
+export function parseVersion(capability: string): [number: number, method: string] {
   const [, number = "1", method = capability] = /^version (\d+) of (.*)$/su.exec(capability) ?? [];
   return [Number(number), method];
 }

@@ -2,11 +2,11 @@
 import { crc32 as crc32OfText } from "node:zlib";
 import { crc32 } from "@dt/codec";
 import { commandOf } from "../definition/description.ts";
-import { isStrict, type ReplicatedService, type WriteContext } from "../definition/service.ts";
+import type { ReplicatedService, WriteContext } from "../definition/service.ts";
 import { decodeValue } from "../definition/values.ts";
 import { FAILED } from "../errors.ts";
 import type { Backend, WriteStart } from "./backend.ts";
-import { Fit, isMigration, type Version, versionsOf } from "./capabilities.ts";
+import { Fit, isMigration, methodCapability, parseVersion } from "./capabilities.ts";
 import { DECLINED, encodeJson, type Entry, EntryKind, NO_RESULT, type Upgrade } from "./entries.ts";
 import type { MethodRunner, Outcome } from "./method-runner.ts";
 import type { Mark, Progress } from "./progress.ts";
@@ -32,6 +32,16 @@ interface TriedUpgrade extends Upgrade {
   readonly seed: string;
 }
 
+interface KnownWrite {
+  readonly name: string;
+  readonly capability: string;
+  readonly run: Write;
+  /** The checksum of its source text. */
+  readonly source: number;
+  /** This process has run it for an entry. */
+  hasRun: boolean;
+}
+
 /** A changed write that has thrown before its migration. */
 interface Thrown {
   readonly index: number;
@@ -45,9 +55,10 @@ const MAX_WAITS = 20;
 
 const FAILS_EARLY = "has changed, and fails before the migrations of this version have run";
 const ON_THE_LEADER =
-  "Start the version that wrote the log, which may be newer than this one, and give each changed write a new version";
+  "Start the version that wrote the log, and change writes only after all nodes have the new version of dt";
+const FOLD_VERSIONS = "Start dt 0.6.0 with the version that wrote the log, and stop it cleanly";
 
-/** Encodes and applies the entries of a log that has the inputs of writes. Every replica runs the user's code. */
+/** Encodes and applies the entries of a log that has the inputs of writes, as it may below feature level 7. Every replica runs the user's code. */
 export class InputLog {
   /** The results up to this entry are known to match the leader's. */
   confirmedIndex = 0;
@@ -55,8 +66,7 @@ export class InputLog {
   readonly #runner: MethodRunner;
   readonly #backend: Backend;
   readonly #isStrict: boolean;
-  readonly #writes = new Map<number, readonly Version[]>();
-  readonly #sources = new Map<unknown, number>();
+  readonly #writes = new Map<number, KnownWrite>();
   /** The first one, until a check covers it. */
   #thrown: Thrown | null = null;
   /** The last one whose error `suggestsOldSchema`. Each needs its own check, because different causes share a message. */
@@ -75,29 +85,30 @@ export class InputLog {
     this.#progress = progress;
     this.#runner = runner;
     this.#backend = backend;
-    this.#isStrict = isStrict(service);
+    this.#isStrict = service.ignoreDivergence !== true;
     for (const [name, method] of Object.entries(service.methods)) {
       if (method.kind === "write") {
-        const versions = versionsOf(name, method);
-        this.#writes.set(commandOf(service.name, name, method), versions);
-        versions.forEach(({ method: { run } }) => this.#sources.set(run, crc32OfText(String(run))));
+        this.#writes.set(commandOf(service.name, name, method), {
+          name,
+          capability: methodCapability(name, method),
+          run: method.run as Write,
+          source: crc32OfText(String(method.run)),
+          hasRun: false,
+        });
       }
     }
   }
 
-  hasWrite(command: number): boolean {
-    return this.#writes.has(command);
-  }
-
   /** `input` is the output of `encodeValue`. `seed` needs no escaping. */
-  encodeWrite({ number, method }: Version, caller: string, input: string, seed: string): Buffer {
+  encodeWrite(command: number, caller: string, input: string, seed: string): Buffer {
     const who = JSON.stringify(caller);
     if (!this.#progress.isChecked) {
       return Buffer.from(`[${who}${input === "" ? "" : ","}${input}]`);
     }
     const rest = input === "" ? "" : `,"i":${input}`;
-    const source = this.#sources.get(method.run);
-    return Buffer.from(`{"c":${who},"v":${number},"f":${source},"s":"${seed}"${rest}}`);
+    const { capability, source } = this.#writes.get(command) as KnownWrite;
+    const version = this.#progress.versions.get(capability) ?? 1;
+    return Buffer.from(`{"c":${who},"v":${version},"f":${source},"s":"${seed}"${rest}}`);
   }
 
   /** Under load, later writes precede the entry, so it also confirms the mark that the previous check has left. */
@@ -130,7 +141,7 @@ export class InputLog {
     if (this.isDoubtful) {
       const { name, cause } = this.#doubtful as Thrown;
       const what = `the replica has received no result, and ${name} ${FAILS_EARLY}`;
-      this.#runner.stop(this.#progress.diverged(what, ON_THE_LEADER, cause), true);
+      this.#runner.stop(this.#progress.diverged(what, ON_THE_LEADER, cause));
     }
   }
 
@@ -179,20 +190,24 @@ export class InputLog {
     const progress = this.#progress;
     const isOld = Array.isArray(payload);
     const number = isOld ? 1 : payload.v;
-    const version = this.#writes.get(bizType)?.find((each) => each.number === number);
-    if (version === undefined) {
-      throw progress.otherVersion(`version ${number} of the write with the number ${bizType}`);
+    const write = this.#writes.get(bizType);
+    if (write === undefined) {
+      throw progress.otherVersion(`the write with the number ${bizType}`);
     }
-    const { name, method } = version;
+    const { name, capability, run } = write;
+    if (number < (progress.versions.get(capability) ?? 1)) {
+      throw progress.otherVersion(`version ${number} of ${capability}`, FOLD_VERSIONS);
+    }
+    write.hasRun = true;
     const input = isOld ? payload[1] : payload.i;
     const context = { caller: isOld ? payload[0] : payload.c, now: timestampMs };
     const start = { seed: isOld ? index : payload.s, timestampMs, level };
     const outcome = this.#runner.write(name, start, this.#checksumBefore(index), (state) =>
-      (method.run as Write)(state, input, context),
+      run(state, input, context),
     );
     const premature = progress.fit === Fit.newer ? outcome.failure : null;
     const isSuspect = premature !== null || this.#isStrict;
-    if (isSuspect && !isOld && payload.f !== this.#sources.get(method.run)) {
+    if (isSuspect && !isOld && payload.f !== write.source) {
       if (premature?.code === FAILED) {
         this.#onThrown({ index, name, cause: premature.cause });
       }
@@ -255,9 +270,20 @@ export class InputLog {
   #enable(index: number, capabilities: readonly string[], outcome: Outcome): Buffer {
     const result = this.#record(index, outcome);
     if (outcome.failure === null) {
+      this.#checkVersions(capabilities);
       this.#progress.enable(capabilities);
     }
     return result;
+  }
+
+  /** The code has only the newest version of a write, which must not have run in place of an earlier one. */
+  #checkVersions(capabilities: readonly string[]): void {
+    for (const [number, method] of capabilities.map(parseVersion)) {
+      const isNewer = number > (this.#progress.versions.get(method) ?? 1);
+      if (isNewer && [...this.#writes.values()].some((w) => w.hasRun && w.capability === method)) {
+        throw this.#progress.otherVersion(`an earlier version of ${method}`, FOLD_VERSIONS);
+      }
+    }
   }
 
   #check(marks: readonly Mark[]): Buffer {
@@ -278,7 +304,7 @@ export class InputLog {
         const what = `the results up to entry ${index} are not the acknowledged ones, so ${reason}`;
         const remedy = `${ON_THE_LEADER}. ${this.#backend.remedy}`;
         const error = progress.diverged(what, remedy, thrown?.cause);
-        this.#runner.stop(error, progress.suspectIndex > 0);
+        this.#runner.stop(error);
         // Later checks pass again if the later results match.
         progress.checksum = (progress.checksum + checksum - own[1]) >>> 0;
       }

@@ -1,8 +1,8 @@
 // Hot path: per write. Bench: apps/bench service.
 import type { Logger } from "@dt/raft";
 import type { ServiceError } from "@dt/rpc";
-import { isStrict, type ReplicatedService } from "../definition/service.ts";
-import { encodeValue } from "../definition/values.ts";
+import type { ReplicatedService } from "../definition/service.ts";
+import { encodeResult } from "../definition/values.ts";
 import { asRejection, isUnexpected, type MethodError, Rejection, UNAVAILABLE } from "../errors.ts";
 import { MethodErrors } from "../method-errors.ts";
 import { NO_KEY } from "../watchdog/protocol.ts";
@@ -48,11 +48,12 @@ export class MethodRunner {
     start: WriteStart,
     checksum: number,
     method: (state: unknown) => unknown,
+    encode: (result: unknown) => string = encodeResult,
   ): Outcome {
     this.#backend.beginWrite(start, false);
     this.watchdog?.enter(name, NO_KEY);
     try {
-      return this.#run(name, checksum, method);
+      return this.#run(name, checksum, method, encode);
     } finally {
       this.leave(name);
     }
@@ -114,16 +115,16 @@ export class MethodRunner {
     return rejection;
   }
 
-  /** Throws `err`, which stops the replica, unless the service ignores divergence. A lost write is ignored only on request. */
-  stop(err: MethodError, losesWrite: boolean = false): void {
-    if (losesWrite ? this.#service.ignoreDivergence !== true : isStrict(this.#service)) {
+  /** Throws `err`, which stops the replica, unless the service ignores divergence. */
+  stop(err: MethodError): void {
+    if (this.#service.ignoreDivergence !== true) {
       throw err;
     }
     if (!this.#hasIgnored) {
       this.#hasIgnored = true;
       this.#logger.error(
         { service: this.#service.name, err },
-        "ignoring a divergence, which can lose acknowledged writes; set ignoreDivergence to false to stop instead",
+        "ignoring a divergence, which can lose acknowledged writes; remove ignoreDivergence to stop instead",
       );
     }
   }
@@ -137,13 +138,14 @@ export class MethodRunner {
     name: string | (() => string),
     checksum: number,
     method: (state: unknown) => unknown,
+    encode: (result: unknown) => string = encodeResult,
   ): Outcome {
     const backend = this.#backend;
     let result: string;
     let failed: string | null = null;
     let failure: ServiceError | null = null;
     try {
-      result = encodeValue(method(backend.state), "the result");
+      result = encode(method(backend.state));
     } catch (error) {
       backend.throwIfFaulty();
       failed = typeof name === "string" ? name : name();

@@ -9,6 +9,7 @@ import {
   isMethod,
   isMigration,
   missingIn,
+  parseVersion,
 } from "./capabilities.ts";
 
 /** The checksum of all results up to an entry. */
@@ -46,10 +47,12 @@ export class Progress {
    */
   upgradeIndex = 0;
   /**
-   * The last write that this replica may have lost, until a check covers it; otherwise 0. Its text differs from the leader's. Unless the
-   * service is strict, it has also failed before its migration. A follower serves no linearizable read meanwhile, and stops if the check fails.
+   * The last write that this replica may have lost, until a check covers it; otherwise 0. Its text differs from the leader's.
+   * A follower serves no linearizable read meanwhile, and stops if the check fails.
    */
   suspectIndex = 0;
+  /** The newest enabled version of each method, by its capability. See `parseVersion`. */
+  readonly versions: Map<string, number> = new Map();
   readonly #service: ReplicatedService;
 
   constructor(service: ReplicatedService, shard: number) {
@@ -108,9 +111,6 @@ export class Progress {
   /** Throws DT_SERVICE_VERSION unless this version can use data for which these capabilities are enabled. */
   checkKnown(capabilities: readonly string[]): void {
     const missing = missingIn(this.capabilities, capabilities);
-    if (missing.includes(EFFECTS)) {
-      throw this.otherVersion(EFFECTS, "Define the service with database instead of state");
-    }
     if (missing.length > 0) {
       const mayHaveFailed =
         missing.some((each) => isMigration(each)) && !capabilities.includes(EFFECTS);
@@ -137,6 +137,10 @@ export class Progress {
 
   #setEnabled(capabilities: readonly string[]): void {
     this.enabled = new Set(capabilities);
+    this.versions.clear();
+    for (const [number, method] of capabilities.filter(isMethod).map(parseVersion)) {
+      this.versions.set(method, Math.max(number, this.versions.get(method) ?? 0));
+    }
     this.isChecked = this.enabled.has(CHECKED);
     this.hasEffects = this.enabled.has(EFFECTS);
     this.fit = fitOf(this.capabilities, this.enabled);

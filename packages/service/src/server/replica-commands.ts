@@ -29,10 +29,9 @@ export function addReplicaCommands(
   live: LiveReads,
   gateways: Gateways,
 ): void {
-  const description = JSON.stringify(describe(service));
   table.on(
     describeCommand(service.name),
-    (request) => request.reply(writeText, description),
+    (request) => request.reply(writeText, JSON.stringify(describe(service, shard.rollsBack))),
     `${service.name}/dt.describe`,
   );
   for (const [name, route] of shard.routes) {

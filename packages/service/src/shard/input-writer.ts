@@ -2,7 +2,6 @@
 import type { RaftError } from "@dt/raft";
 import { encodeValue } from "../definition/values.ts";
 import { INPUT } from "../errors.ts";
-import type { Version } from "../replica/capabilities.ts";
 import { DECLINED, EntryKind, type Upgrade } from "../replica/entries.ts";
 import { MIGRATION_MS } from "./long-work.ts";
 import type { Call, ShardContext } from "./shard-context.ts";
@@ -24,11 +23,11 @@ export class InputWriter {
   }
 
   /** Throws DT_SERVICE_INPUT. */
-  write(command: number, version: Version, input: unknown, call: Call): void {
+  write(command: number, input: unknown, call: Call): void {
     const { replica, group } = this.#context;
     const text = encodeValue(input, "the schema's output", INPUT);
     const seed = replica.effects === null ? "" : this.#context.drawSeed();
-    const payload = replica.inputs.encodeWrite(version, call.caller, text, seed);
+    const payload = replica.inputs.encodeWrite(command, call.caller, text, seed);
     this.#inFlight++;
     group.propose(command, payload, 0, payload.length, {
       succeed: (result) => {

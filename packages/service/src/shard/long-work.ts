@@ -35,9 +35,9 @@ export class LongWork {
   }
 
   /** How long to postpone elections for this work; 0 if it is not known to be slow. */
-  pauseMs(work: Work, nowMs: number): number {
+  pauseMs(work: Work, clock: { nowMs(): number }): number {
     const slow = this.#slow.size === 0 ? undefined : this.#slow.get(work.name);
-    if (slow !== undefined && nowMs > slow.untilMs) {
+    if (slow !== undefined && clock.nowMs() > slow.untilMs) {
       this.#slow.delete(work.name);
     }
     return Math.max(RUNS * (slow?.ms ?? 0), work.expectedMs ?? 0);

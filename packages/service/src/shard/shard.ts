@@ -3,11 +3,12 @@ import { isPromise, isRecord } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import { ServiceError } from "@dt/rpc";
 import { commandOf, ReadMode, shardOf } from "../definition/description.ts";
-import type { ReadContext } from "../definition/service.ts";
+import type { Method, ReadContext } from "../definition/service.ts";
 import { decodeValue, encodeValue, readInput } from "../definition/values.ts";
 import { Rejection, SHARD, UNSUPPORTED } from "../errors.ts";
 import type { ReplicaReport } from "../inspection/protocol.ts";
-import { Fit, isMethod, isMigration, type Version, versionsOf } from "../replica/capabilities.ts";
+import type { ChangeEffects } from "../memory/change-effects.ts";
+import { Fit, isMethod, isMigration, methodCapability } from "../replica/capabilities.ts";
 import type { Write } from "../replica/input-log.ts";
 import { EffectWriter } from "./effect-writer.ts";
 import { InputWriter } from "./input-writer.ts";
@@ -18,8 +19,9 @@ import { Upgrader } from "./upgrader.ts";
 /** A method as clients call it. */
 export interface Route {
   readonly command: number;
-  /** Newest first. */
-  readonly versions: readonly Version[];
+  readonly name: string;
+  readonly method: Method;
+  readonly capability: string;
 }
 
 /** In place of a `ReadMode`. */
@@ -37,27 +39,32 @@ export class Shard {
   readonly #context: ShardContext;
   readonly #hasSpace: () => boolean;
   readonly #inputs: InputWriter;
-  /** Null for state in memory. */
-  readonly #effects: EffectWriter | null;
+  readonly #effects: EffectWriter;
   readonly #upgrader: Upgrader;
 
   /** Writes are rejected while `hasSpace` is false. A committed write that no database can store would also block linearizable reads. */
   constructor(number: number, context: ShardContext, hasSpace: () => boolean) {
     const { replica, group } = context;
-    const { service, progress, effects } = replica;
+    const { service, progress } = replica;
+    const effects = replica.effects ?? (replica.changes as ChangeEffects);
     this.#number = number;
     this.#context = context;
     this.#hasSpace = hasSpace;
     this.slowCalls = new SlowCalls(context);
     this.#inputs = new InputWriter(context);
-    this.#effects = effects && new EffectWriter(context, effects, () => this.#mayRun(WRITE));
+    this.#effects = new EffectWriter(context, effects, () => this.#mayRun(WRITE));
     this.#upgrader = new Upgrader(context, (upgrade) =>
-      ((progress.hasEffects ? this.#effects : null) ?? this.#inputs).migrate(upgrade),
+      (progress.hasEffects ? this.#effects : this.#inputs).migrate(upgrade),
     );
     this.routes = new Map(
       Object.entries(service.methods).map(([name, method]) => [
         name,
-        { command: commandOf(service.name, name, method), versions: versionsOf(name, method) },
+        {
+          command: commandOf(service.name, name, method),
+          name,
+          method,
+          capability: methodCapability(name, method),
+        },
       ]),
     );
     replica.isDiverged = () => (group.status().divergedIndex ?? 0) > 0;
@@ -74,6 +81,12 @@ export class Shard {
     }
     this.#upgrader.tasks.onLeading(term);
     this.#inputs.check();
+  }
+
+  /** A write that throws leaves no change. A group never returns to logged inputs. */
+  get rollsBack(): boolean {
+    const { service, progress } = this.#context.replica;
+    return service.state === "sqlite" || progress.hasEffects;
   }
 
   /** See `Upgrader.migrationProblem`. */
@@ -118,10 +131,9 @@ export class Shard {
       call.fail(new RaftError({ code: "DT_RAFT_NOT_LEADER", leader }));
       return undefined;
     }
-    const version = this.#mayRun(mode) ? this.#versionOf(route) : undefined;
-    return version === undefined
-      ? this.#handleLater(route, mode, Buffer.from(body.subarray(start, end)), call)
-      : this.#validate(route, version, mode, body, start, end, call);
+    return this.#mayRun(mode) && this.#isEnabled(route)
+      ? this.#validate(route, mode, body, start, end, call)
+      : this.#handleLater(route, mode, Buffer.from(body.subarray(start, end)), call);
   }
 
   /** Like `handle`, for a call that this node makes itself. Resolves with the argument of `Call.succeed`. */
@@ -154,13 +166,9 @@ export class Shard {
     return fit === Fit.exact || this.#upgrader.isSettled || hasNoChoice;
   }
 
-  /** The version that runs, or undefined if none is enabled. */
-  #versionOf({ versions }: Route): Version | undefined {
-    const { hasEffects, fit, enabled } = this.#context.replica.progress;
-    if (hasEffects && fit !== Fit.newer) {
-      return versions[0];
-    }
-    return versions.find(({ capability }) => enabled.has(capability));
+  #isEnabled({ capability }: Route): boolean {
+    const { hasEffects, fit, versions } = this.#context.replica.progress;
+    return (hasEffects && fit !== Fit.newer) || versions.has(capability);
   }
 
   async #handleLater(route: Route, mode: number, body: Buffer, call: Call): Promise<void> {
@@ -174,42 +182,39 @@ export class Shard {
       call.fail(error instanceof RaftError ? context.beforeCall(error) : error);
       return;
     }
-    const version = this.#versionOf(route);
-    if (version === undefined) {
-      const capability = route.versions.at(-1)?.capability;
+    if (!this.#isEnabled(route)) {
       throw new Rejection(
         UNSUPPORTED,
-        `${capability} is not enabled yet: ${this.#upgrader.obstacle}`,
+        `${route.capability} is not enabled yet: ${this.#upgrader.obstacle}`,
       );
     }
-    await this.#validate(route, version, mode, body, 0, body.length, call);
+    await this.#validate(route, mode, body, 0, body.length, call);
   }
 
   #validate(
     route: Route,
-    version: Version,
     mode: number,
     body: Buffer,
     start: number,
     end: number,
     call: Call,
   ): Promise<void> | undefined {
-    const input = readInput(version.method.schema, body, start, end);
+    const input = readInput(route.method.schema, body, start, end);
     const key = keyOf(route.command, body, start, end, call);
     const isForAnyReplica = mode === ReadMode.stale || mode === ReadMode.replica;
     const { slowCalls } = this;
-    const mayWait = slowCalls.has(key, isForAnyReplica) || slowCalls.holds(version.name);
+    const mayWait = slowCalls.has(key, isForAnyReplica) || slowCalls.holds(route.name);
     if (!isPromise(input) && !mayWait) {
       this.#checkShard(input, mode, body, start, end);
-      this.#run(route, version, mode, input, end - start, key, call);
+      this.#run(route, mode, input, end - start, key, call);
       return undefined;
     }
     const copy = Buffer.from(body.subarray(start, end));
     return Promise.resolve(input).then(async (validated) => {
       this.#checkShard(validated, mode, copy, 0, copy.length);
-      const error = await slowCalls.admit(key, version.name, mode === WRITE, isForAnyReplica, call);
+      const error = await slowCalls.admit(key, route.name, mode === WRITE, isForAnyReplica, call);
       if (error === null) {
-        this.#run(route, version, mode, validated, copy.length, key, call);
+        this.#run(route, mode, validated, copy.length, key, call);
       } else {
         call.fail(error);
       }
@@ -230,34 +235,26 @@ export class Shard {
     }
   }
 
-  #run(
-    route: Route,
-    version: Version,
-    mode: number,
-    input: unknown,
-    bytes: number,
-    key: number,
-    call: Call,
-  ): void {
+  #run(route: Route, mode: number, input: unknown, bytes: number, key: number, call: Call): void {
     const { replica, group } = this.#context;
     if (mode === ReadMode.stale && !group.isOutside) {
-      this.#read(version, mode, input, key, call);
+      this.#read(route, mode, input, key, call);
     } else if (mode !== WRITE) {
-      const read = (): void => this.#read(version, mode, input, key, call);
+      const read = (): void => this.#read(route, mode, input, key, call);
       const ready = call.live === undefined ? read : (): void => call.live?.pace(read);
       group.read({ ready, fail: (error) => call.fail(error) }, mode === ReadMode.replica);
     } else if (!this.#hasSpace() && group.isLeader) {
       call.fail(new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
     } else if (call.isOver) {
       call.fail(this.#context.retry());
-    } else if (replica.progress.hasEffects && this.#effects !== null) {
-      const write = version.method.run as Write;
+    } else if (replica.progress.hasEffects) {
+      const write = route.method.run as Write;
       const { caller, metadata } = call;
       this.#effects.write(
-        version.name,
+        route.name,
         (state, now) => {
           const { watchdog } = replica.runner;
-          watchdog?.enter(version.name, key);
+          watchdog?.enter(route.name, key);
           try {
             return write(state, input, metadata ? { caller, now, metadata } : { caller, now });
           } finally {
@@ -269,11 +266,11 @@ export class Shard {
         call,
       );
     } else {
-      this.#inputs.write(route.command, version, input, call);
+      this.#inputs.write(route.command, input, call);
     }
   }
 
-  #read({ name, method }: Version, mode: number, input: unknown, key: number, call: Call): void {
+  #read({ name, method }: Route, mode: number, input: unknown, key: number, call: Call): void {
     const { replica, group } = this.#context;
     const mayLackWrite = replica.progress.suspectIndex > 0 && !group.isLeader;
     // A migration may have been applied while the read waited.

@@ -27,9 +27,7 @@ export class Timers {
 
   constructor(context: ShardContext, shard: Shard) {
     this.#tasks = context.leaderTasks("timer failed");
-    const timed = [...shard.routes].filter(([, { versions }]) =>
-      versions.some(({ method }) => method.dueAt !== undefined),
-    );
+    const timed = [...shard.routes].filter(([, { method }]) => method.dueAt !== undefined);
     for (const [at, [name, route]] of timed.entries()) {
       this.#tasks.add((term) => {
         this.#timers[at] = new Timer(context, shard, name, route, term);
@@ -85,12 +83,7 @@ class Timer {
     this.#name = name;
     this.#write = write;
     this.#term = term;
-    const versions = write.versions.map((each) => ({
-      ...each,
-      name: dueAtOf(name),
-      method: asRead(each.method),
-    }));
-    this.#read = { ...write, versions };
+    this.#read = { ...write, name: dueAtOf(name), method: asRead(write.method) };
   }
 
   get problem(): string | null {

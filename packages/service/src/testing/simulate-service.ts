@@ -41,7 +41,7 @@ export interface ServiceWorkload<
 /**
  * Runs a service as one shard with all keys, on three nodes in this process, in virtual time, with crashes, power failures, partitions, snapshots
  * and deploys. Rejects if the replicas differ or stop, if a write is lost or applied twice, or if a read is stale. Also rejects if a
- * method throws an unexpected error, or breaks a rule for state in memory. Timers run during the faults, which last at least 20
+ * method throws an unexpected error, or stores what a snapshot cannot hold. Timers run during the faults, which last at least 20
  * seconds of virtual time, and must neither fail nor stay due. `timerRuns` counts their writes. Run it with many seeds.
  */
 export async function simulateService<

@@ -117,7 +117,7 @@ export class SimulatedClient {
         return;
       }
       const body = Buffer.from(encodeValue(input, "the input", INPUT));
-      const isAsync = isPromise(route.versions[0]?.method.schema["~standard"].validate(input));
+      const isAsync = isPromise(route.method.schema["~standard"].validate(input));
       checker.reject(isAsync ? [`write: the schema of ${name} is asynchronous`] : []);
       shard.handle(route, mode, body, 0, body.length, call)?.catch(fail);
     } catch (error) {

@@ -1,3 +1,4 @@
+import { messageOf } from "@dt/codec/internal";
 import {
   type EntryCursor,
   type Logger,
@@ -63,12 +64,7 @@ export class SimulatedReplicas {
   open(deploy: number, directory: string | null): StateMachine {
     const logger = this.#loggerOf(deploy);
     const version = this.#versions[deploy] as ReplicatedService;
-    // A replica that ignores a divergence adopts the leader's checksum, which would hide the fault.
-    const ignoreDivergence = version.ignoreDivergence ?? false;
-    const replica = new Replica({ ...version, ignoreDivergence }, 0, directory, logger);
-    if (replica.backend instanceof MemoryBackend) {
-      replica.backend.isStrict = true;
-    }
+    const replica = new Replica(version, 0, directory, logger);
     const machine = replica.stateMachine;
     machine.applyBatch = (entries, results) => {
       while (entries.next()) {
@@ -120,9 +116,7 @@ export class SimulatedReplicas {
     const state = backend instanceof MemoryBackend ? backend.checksum(Infinity, 0) : 0;
     const digest = `${progress.checksum}/${state}`;
     if ((this.#digests.get(index) ?? digest) !== digest) {
-      this.fail(
-        `entry ${index} gave different results or different states; a write has changed or is not deterministic`,
-      );
+      this.fail(`entry ${index} gave different results or different states`);
     }
     this.#digests.set(index, digest);
     return result;
@@ -131,7 +125,7 @@ export class SimulatedReplicas {
   /** Only the last version's migrations must succeed. Older code may serve a newer schema, as long as its methods work. */
   #loggerOf(deploy: number): Logger {
     const error = (facts: object, message: string): void => {
-      const { method, problem, reason, code, err } = facts as Record<string, string | undefined>;
+      const { method, reason, code, err } = facts as Record<string, string | undefined>;
       if (message === "timer failed" && (err as unknown) instanceof RaftError) {
         return;
       }
@@ -143,9 +137,9 @@ export class SimulatedReplicas {
       } else if (
         method?.startsWith("migration ") === true
           ? deploy === this.#versions.length - 1
-          : (problem ?? err) !== undefined
+          : err !== undefined
       ) {
-        this.fail(problem ?? `${method}: ${message}`, err);
+        this.fail(`${method}: ${message}: ${messageOf(err)}`, err);
       }
     };
     const warn = (facts: object, message: string): void => {

@@ -57,6 +57,13 @@ interface Queued<Job> {
   effects: Effects | null;
 }
 
+interface Batch<Job> {
+  /** The jobs that need an entry. */
+  readonly jobs: Queued<Job>[];
+  /** How many jobs have left the queue, including those that have failed. */
+  taken: number;
+}
+
 /**
  * Runs the waiting writes on the leader's state, undoes them, and proposes their effects. One batch is in flight. An entry must apply
  * only directly after the one on which it was prepared, and otherwise have the state machine's `declinedResult`.
@@ -128,7 +135,8 @@ export class EffectQueue<Job extends EffectJob<R, E>, R, E = never> {
   async #runBatch(): Promise<void> {
     const group = this.#group;
     const { clock } = group;
-    const first = this.#source.firstJob(this.#failWaiting);
+    let failure = null as RaftError | E | null;
+    const first = this.#source.firstJob((error) => void (failure = error));
     if (first !== null) {
       this.#putBack([queued(first)]);
     }
@@ -146,6 +154,9 @@ export class EffectQueue<Job extends EffectJob<R, E>, R, E = never> {
         ? new Promise<void>((resolve) => void clock.setTimer(startMs + 1, resolve))
         : this.#proposeAll(batch));
       this.#putBack(this.#declined.splice(0));
+      if (failure !== null) {
+        this.#failWaiting(failure);
+      }
     } finally {
       if (pauseMs > 0) {
         // The followers may still be running it.
@@ -156,52 +167,39 @@ export class EffectQueue<Job extends EffectJob<R, E>, R, E = never> {
 
   /** Takes the jobs that fit into one batch from the queue, and returns those that need an entry. Returns null if the state is busy. */
   #prepare(pauseMs: number): Queued<Job>[] | null {
-    const waiting = this.#waiting;
-    const batch: Queued<Job>[] = [];
-    const taken = { count: 0 };
-    // A job that fails meanwhile may add others, or fail the waiting ones.
-    this.#waiting = [];
-    let failLast = null;
+    const batch: Batch<Job> = { jobs: [], taken: 0 };
     try {
-      this.#source.prepare((waiting[0] as Queued<Job>).job, (run) =>
-        this.#fill(waiting, batch, taken, pauseMs, run),
+      this.#source.prepare((this.#waiting[0] as Queued<Job>).job, (run) =>
+        this.#fill(batch, pauseMs, run),
       );
     } catch (error) {
       // A fault of the machine is never a result. The jobs before it are valid.
-      taken.count ||= 1;
-      const last = waiting[taken.count - 1] as Queued<Job>;
+      batch.taken ||= 1;
+      const last = this.#waiting[batch.taken - 1];
       const failure = this.#source.onFault(error);
-      failLast = last === batch.at(-1) ? null : (): void => last.job.fail(failure);
+      if (last !== batch.jobs.at(-1)) {
+        last?.job.fail(failure);
+      }
     }
-    for (const { job } of waiting.splice(0, taken.count)) {
-      this.#waitingBytes -= job.bytes;
-    }
-    this.#waiting = waiting.concat(this.#waiting);
-    failLast?.();
-    return taken.count === 0 ? null : batch;
+    this.#take(batch.taken);
+    return batch.taken === 0 ? null : batch.jobs;
   }
 
   /** Runs waiting jobs until the batch is full. */
-  #fill(
-    waiting: readonly Queued<Job>[],
-    batch: Queued<Job>[],
-    taken: { count: number },
-    pauseMs: number,
-    run: (job: Job) => Effects | null,
-  ): void {
+  #fill(batch: Batch<Job>, pauseMs: number, run: (job: Job) => Effects | null): void {
     const group = this.#group;
     const { partBytes } = this;
     const endMs = group.clock.nowMs() + BATCH_MS;
     const isRetry = (): boolean => group.isRetry();
     let bytes = 0;
-    for (const each of waiting) {
+    for (const each of this.#waiting) {
       const { job, scope } = each;
       // Slow work needs an announcement first.
       const startsBatch = job.isAlone || this.#source.pauseMs(job) > pauseMs;
-      if (taken.count > 0 && (startsBatch || bytes > partBytes || group.clock.nowMs() > endMs)) {
+      if (batch.taken > 0 && (startsBatch || bytes > partBytes || group.clock.nowMs() > endMs)) {
         return;
       }
-      taken.count++;
+      batch.taken++;
       if (job.isOver) {
         job.fail(this.#retry());
         continue;
@@ -210,7 +208,7 @@ export class EffectQueue<Job extends EffectJob<R, E>, R, E = never> {
         ? { bizType: this.#source.effectsType, seed: "", payload: NO_EFFECTS }
         : run(job);
       if (each.effects !== null) {
-        batch.push(each);
+        batch.jobs.push(each);
         bytes += each.effects.payload.length;
       }
       if (job.isAlone) {
@@ -303,11 +301,16 @@ export class EffectQueue<Job extends EffectJob<R, E>, R, E = never> {
     }
   }
 
-  readonly #failWaiting = (error: RaftError | E): void => {
+  #take(count: number): Queued<Job>[] {
+    const taken = this.#waiting.splice(0, count);
+    this.#waitingBytes -= taken.reduce((sum, { job }) => sum + job.bytes, 0);
+    return taken;
+  }
+
+  #failWaiting(error: RaftError | E): void {
     const failure = error instanceof RaftError ? this.#beforeCall(error) : error;
-    this.#waitingBytes = 0;
-    this.#waiting.splice(0).forEach(({ job }) => job.fail(failure));
-  };
+    this.#take(Infinity).forEach(({ job }) => job.fail(failure));
+  }
 
   /** Makes a client of any version send its call again, in the same session, to the leader. That may be this node. */
   #retry(): RaftError {
