@@ -45,7 +45,7 @@ test.for(LOGGERS)("a failed group is printed with %s", async ([, deps, isPrinted
     const stateMachine = { applyBatch: fail };
     const group = await server.addGroup({ groupId: 1, stateMachine, log: new MemoryLog() });
     await group.waitForLeader();
-    await expect(group.write(Buffer.from("x"))).rejects.toThrow();
+    await expect(group.write(Buffer.from("x"))).rejects.toThrow("DT_RAFT_APPLY_FAILED");
   });
   expect(printed.includes("a bug in the application")).toBe(isPrinted);
 });

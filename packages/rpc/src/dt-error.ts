@@ -23,6 +23,9 @@ export interface DtError extends Error {
  *
  * If `mayHaveExecuted` is false, the call changed nothing and never will. Otherwise, check the state before
  * you retry a write.
+ *
+ * An unknown or invalid option is an error, usually with the library's `OPTIONS` code. A call that returns a
+ * promise rejects. An option that is `undefined` counts as absent.
  */
 export function isDtError(error: unknown): error is DtError {
   return (

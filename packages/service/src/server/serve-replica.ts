@@ -132,7 +132,7 @@ export async function serveReplica(
   const problems: string[] = [];
   checkNames(
     { ...options },
-    Object.fromEntries([...PASSED, ...OWN].map((name) => [name, true])),
+    Object.fromEntries([...PASSED, ...OWN].map((option) => [option, true])),
     problems,
   );
   checker.check(
