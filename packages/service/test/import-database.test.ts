@@ -78,6 +78,7 @@ test("an import names a missing file, and rejects text that it would change", ()
   const file = join(scratchDirectory(), "old.db");
   const run = () => importDatabase(file)({ run() {}, get() {} } as never);
   expect(run).toThrow(file);
+  expect(() => Reflect.apply(importDatabase, null, [file, { rebuild: true }])).toThrow("rebuild");
   using source = new (loadSqlite().DatabaseSync)(file);
   source.exec("CREATE TABLE users (name); INSERT INTO users VALUES (char(0xfffd)), (x'ff')");
   expect(run).not.toThrow();

@@ -42,11 +42,9 @@ const OLD_OBJECTS = `
  * It fails, and the node logs why, if the file breaks a constraint or the rules for SQL in the service reference, or has text that is not UTF-8.
  */
 export function importDatabase(path: string): (db: Database) => void;
-export function importDatabase(path: string, ...rest: unknown[]): (db: Database) => void {
+export function importDatabase(path: string, options: object = {}): (db: Database) => void {
   checker.check({ path }, { path: is.string });
-  if (rest[0] !== undefined) {
-    checker.reject(["importDatabase takes no options"]);
-  }
+  checker.checkOptions(options, {});
   const migration = (db: Database): void => {
     const connection = CONNECTIONS.get(db);
     const exact = connection?.hasExactLevel === true ? connection : null;
