@@ -85,6 +85,8 @@ test.each(Array.from({ length: RUNS }, (_, at) => FIRST_SEED + at))(
     const first = await openSqlite("effects", [importDatabase(file)], undefined, 6);
     await writeFile(exported, new DatabaseExport(join(first.directory, "state.db")).chunks());
     const second = await openSqlite("effects", [importDatabase(exported)], undefined, 6);
+    // The checksums of a cluster with two versions of SQLite must change no result.
+    Object.assign(second.replica.effects?.guard ?? {}, { isMixed: true });
     using plain = new DatabaseSync(file);
     for (const change of ["SELECT 1", ...writes]) {
       plain.exec(change);

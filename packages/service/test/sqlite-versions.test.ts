@@ -1,4 +1,4 @@
-import { cpSync, globSync, rmSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
@@ -17,11 +17,11 @@ const SCHEMA = `CREATE TABLE t (a); CREATE TABLE keyed (a PRIMARY KEY) WITHOUT R
 const SAME = "INSERT INTO t VALUES (lower('A'))";
 const DIFFERENT = "INSERT INTO t VALUES (upper('a'))";
 
-const shop = (ignoreDivergence = false) =>
+const shop = (ignoreDivergence = false, ...later: string[]) =>
   defineService({
     name: "shop",
     database: "sqlite",
-    migrations: [SCHEMA],
+    migrations: [SCHEMA, ...later],
     ignoreDivergence,
     methods: ({ write }) => ({ run: write(z.string(), (db, sql) => db.values(sql)) }),
   });
@@ -142,6 +142,35 @@ test("a rolling upgrade of Node keeps the leader's values on every replica", asy
   await cluster.lead(1);
   expect([1, 2, 3].map((id) => rowsOf(id))).toEqual(["aAaaa!", "aAaaa!", "aAaaa!"]);
   expect([...cluster.logs.values()].flat()).toEqual([]);
+});
+
+test("a migration among different versions of SQLite gives every replica the leader's values", async () => {
+  const { cluster, client, upgrade, rowsOf } = await startShop(2);
+  const Next = shop(false, "ALTER TABLE t ADD b; UPDATE t SET a = upper(a)");
+  await upgrade(2);
+  await cluster.lead(2);
+  await cluster.lead(1);
+  await client.run(SAME);
+  await cluster.deploy(Next, [1]);
+  await upgrade(2, Next);
+  await until(() => client.run("INSERT INTO t VALUES ('b', 1)").catch(() => null));
+  await until("equal rows", () => rowsOf(1).endsWith("b") && rowsOf(1) === rowsOf(2));
+  expect(["AAb", "a!a!b"]).toContain(rowsOf(2));
+});
+
+test("a replica that has failed while it took the leader's data completes that at its next start", async () => {
+  const { cluster, client, fileOf, upgrade, rowsOf } = await startShop(3);
+  await upgrade(3);
+  await cluster.nodes.get(3)?.ready(TIMEOUT);
+  const obstacle = `${fileOf(3)}.in`;
+  mkdirSync(obstacle);
+  await client.run(DIFFERENT);
+  await until("the failure", () => cluster.logOf(3).includes("DT_RAFT_RESTORE_FAILED"));
+  await cluster.stop(3);
+  rmSync(obstacle, { recursive: true });
+  await upgrade(3);
+  await cluster.nodes.get(3)?.ready(TIMEOUT);
+  expect([rowsOf(3), cluster.logs.get(3)]).toEqual(["aA", []]);
 });
 
 describe("after an upgrade of Node, replicas that have not applied their own log", () => {

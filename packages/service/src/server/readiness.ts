@@ -104,7 +104,7 @@ function problemOf({ raft }: RunningNode, groupId: number): string | null {
   if (group.leader() === null) {
     return "has no leader";
   }
-  if (group.stateMachine.blocked) {
+  if (group.stateMachine.blockedEntry) {
     return "waits for the leader's data, because it cannot verify an entry with this version of SQLite";
   }
   if (group.freshness().ageMs > group.options.electionTimeoutMaxMs) {

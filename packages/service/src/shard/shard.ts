@@ -126,7 +126,7 @@ export class Shard {
     call: Call,
   ): Promise<void> | undefined {
     const { replica, group } = this.#context;
-    if (replica.outvotedIndex > 0 || replica.stateMachine.blocked) {
+    if (replica.outvotedIndex > 0 || replica.stateMachine.blockedEntry) {
       const leader = group.isLeader ? null : group.leader();
       call.fail(new RaftError({ code: "DT_RAFT_NOT_LEADER", leader }));
       return undefined;

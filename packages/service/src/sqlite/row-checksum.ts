@@ -4,6 +4,7 @@ import { crc32 } from "node:zlib";
 import { quote, tablesOf } from "./tables.ts";
 
 const TRIGGERS = "SELECT name FROM temp.sqlite_schema WHERE name GLOB '_dt_sum_*'";
+const STORED_COLUMNS = "SELECT name FROM pragma_table_xinfo(?) WHERE hidden <> 2";
 const SHADOWS = "SELECT name FROM pragma_table_list WHERE type = 'shadow' ORDER BY name";
 
 /** Computes a checksum of the rows that one write changes, with the values that this version of SQLite gives them. */
@@ -80,7 +81,7 @@ export class RowChecksum {
       .all()
       .map(({ name }) => String(name));
     for (const [at, { name, hasRowid }] of tablesOf(db).entries()) {
-      const columns = db.prepare("SELECT name FROM pragma_table_xinfo(?)").all(name);
+      const columns = db.prepare(STORED_COLUMNS).all(name);
       const names = [
         ...columns.map((each) => quote(String(each["name"]))),
         ...(hasRowid ? ["_rowid_"] : []),

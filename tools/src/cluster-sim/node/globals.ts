@@ -19,6 +19,7 @@ export const PROCESS: object = {
   arch: real.arch,
   version: real.version,
   versions: real.versions,
+  features: { inspector: false },
   nextTick: real.nextTick.bind(real),
   stdout: output,
   stderr: output,

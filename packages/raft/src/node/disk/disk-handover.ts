@@ -39,7 +39,7 @@ export interface DiskHandoverParts {
   readonly tasks: MachineTasks | null;
   readonly stateMachine: Pick<
     StateMachine,
-    "lacksSpace" | "spareBytes" | "outvotedIndex" | "blocked"
+    "lacksSpace" | "spareBytes" | "outvotedIndex" | "blockedEntry"
   >;
   readonly logger: Logger;
   readonly nowMs: () => number;
@@ -157,7 +157,7 @@ export class DiskHandover {
     const isSlow = isHigh && (tasks?.isBlocking === true || measuredMs >= this.#leastSlowMs());
     const slowMs = isSlow ? measuredMs : 0;
     // Leaders of every version avoid a member whose state machine has stalled.
-    const ms = this.#isOutvoted() || this.#parts.stateMachine.blocked ? STALLED_MS : slowMs;
+    const ms = this.#isOutvoted() || this.#parts.stateMachine.blockedEntry ? STALLED_MS : slowMs;
     if (ms !== core.applyMs) {
       core.step({ kind: InputKind.applyLatency, ms }, nowMs, wallMs);
     }

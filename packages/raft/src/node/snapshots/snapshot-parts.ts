@@ -39,7 +39,10 @@ export interface SnapshotParts {
   readonly target: RestoreTarget;
   /** The first index that must be kept regardless of snapshots, or Infinity if there is none. */
   readonly firstRetainedIndex: () => number;
-  readonly stateMachine: Pick<StateMachine, "firstReplayableIndex" | "snapshotPauseMs" | "blocked">;
+  readonly stateMachine: Pick<
+    StateMachine,
+    "firstReplayableIndex" | "snapshotPauseMs" | "blockedEntry"
+  >;
   readonly inspector: {
     postponeElections(ms: number): Promise<void>;
     ask(

@@ -110,7 +110,7 @@ export class SnapshotStage implements SnapshotManagerEvents {
     }
     if (!this.#installer.isBusy) {
       // Without a leader, the replica must be able to campaign, because only its log may be complete.
-      const { index = 0, wantsSnapshot = false } = stateMachine.blocked ?? {};
+      const { index = 0, wantsSnapshot = false } = stateMachine.blockedEntry ?? {};
       core.wantSnapshot(wantsSnapshot && core.leaderId !== 0 ? index : 0);
     }
     if (core.isStateMissing) {
