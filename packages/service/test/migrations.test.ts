@@ -271,8 +271,7 @@ describe("a release", () => {
     });
     await expect(node.ready()).rejects.toThrow("a migration failed");
     const patient = node.ready({ failFast: false });
-    await node.close();
-    await expect(patient).rejects.toThrow("it is closing");
+    await Promise.all([expect(patient).rejects.toThrow("it is closing"), node.close()]);
   });
 
   test.each([1, 3])("applies nothing on %i nodes if its last migration fails", async (count) => {

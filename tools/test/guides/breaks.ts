@@ -29,6 +29,24 @@ export const BREAKS: readonly Break[] = [
     ].join("\n"),
     step: "Grant the roles before the clients start.",
   },
+  ...[
+    "README.md",
+    "docs/guides/live-service.md",
+    "docs/guides/replicated-service.md",
+    "docs/guides/service-databases.md",
+    "examples/replicated-service/seats.ts",
+  ].map((page) => ({
+    page,
+    find: "exactMigrations: true,",
+    replace: "",
+    step: "Remove `exactMigrations`.",
+  })),
+  {
+    page: "docs/guides/service-databases.md",
+    find: ", { keepIndexes: true, rejectTimeZones: true }",
+    replace: "",
+    step: "Remove the options of `importDatabase`.",
+  },
 ];
 
 /** Returns the source with the edits. Throws for an edit that does not apply, or that the changelog lacks. */
