@@ -28,7 +28,7 @@ export async function upgradeToAnotherSqlite(library: string): Promise<void> {
   const members = (await freePorts(2)).map((port) => `127.0.0.1:${port}`).join();
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
   const upgraded: string[] = [];
-  const { setAuthorizer } = DatabaseSync.prototype;
+  const setAuthorizer = Reflect.get(DatabaseSync.prototype, "setAuthorizer");
   const spy = vi.spyOn(DatabaseSync.prototype, "setAuthorizer");
   spy.mockImplementation(function (this: DatabaseSync, authorizer) {
     if (upgraded.some((each) => this.location()?.startsWith(each))) {

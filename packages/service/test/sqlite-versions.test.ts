@@ -31,7 +31,7 @@ const Shop = shop();
 function upgradedDirectories(): Set<string> {
   const directories = new Set<string>();
   const { prototype } = loadSqlite().DatabaseSync;
-  const { setAuthorizer } = prototype;
+  const setAuthorizer = Reflect.get(prototype, "setAuthorizer");
   const spy = vi.spyOn(prototype, "setAuthorizer");
   spy.mockImplementation(function (this: typeof prototype, authorizer) {
     if ([...directories].some((each) => this.location()?.startsWith(each))) {
@@ -59,11 +59,11 @@ async function startShop(count: number) {
     cluster,
     client,
     fileOf,
-    upgrade(id: number, service = Shop): Promise<void> {
+    upgrade: (id: number, service = Shop): Promise<void> => {
       upgraded.add(cluster.dataDir(id));
       return cluster.run(id, service);
     },
-    rowsOf(id: number): string {
+    rowsOf: (id: number): string => {
       using db = new (loadSqlite().DatabaseSync)(fileOf(id), { readOnly: true, timeout: 5000 });
       return String(db.prepare("SELECT group_concat(a, '') AS text FROM t").get()?.["text"]);
     },

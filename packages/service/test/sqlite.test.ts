@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Database, ReplicatedService } from "../src/index.ts";
-import { loadSqlite } from "../src/sqlite/connection.ts";
+import { CONNECTIONS, loadSqlite } from "../src/sqlite/connection.ts";
 import { FORMATS, NOW, openSqlite } from "./replica.kit.ts";
 
 const SCHEMA = `
@@ -246,4 +246,10 @@ describe.each(VARIANTS)("SQLite with %s in the log at level %i", (format, level)
       /DT_SERVICE_VERSION: .* migration 1 /u,
     );
   });
+});
+
+test("the database asks macOS to flush the drive's cache", async () => {
+  const { db } =
+    CONNECTIONS.get((await openSqlite("effects", [])).replica.backend.state as object) ?? {};
+  expect(db?.prepare("PRAGMA fullfsync").get()).toEqual({ fullfsync: 1 });
 });

@@ -81,7 +81,9 @@ function undone<T>(writer: Connection, scratch: Recording, work: () => T): T {
     db.exec("ROLLBACK TO first_run; RELEASE first_run; PRAGMA defer_foreign_keys = OFF");
     // A rollback restores neither `last_insert_rowid()` nor `changes()`, and a savepoint flushes full-text indexes. This step
     // gives the replay the same conditions.
-    writer.script(`SAVEPOINT flush; RELEASE flush; REPLACE INTO _dt_rowid VALUES (${rowid})`);
+    writer.script(
+      `SAVEPOINT flush; RELEASE flush; REPLACE INTO _dt_rowid VALUES (${String(rowid)})`,
+    );
   });
   return result;
 }
