@@ -14,7 +14,7 @@ export { createLookup, sharedLookup } from "./socket/shared-lookup.ts";
 export { relayedBy } from "./tunnel/relay.ts";
 export { Capability } from "./wire/capabilities.ts";
 export { ERROR_RESPONSES } from "./incoming/incoming-request.ts";
-export { sending, ASKS_NOTE, type MethodIdentity } from "./outgoing/call-parent.ts";
+export { sending, ASKS_NOTE, MethodIdentity } from "./outgoing/call-parent.ts";
 export { DEFINITION } from "./service/check-service.ts";
 export { methodCommands, type MethodAddress } from "./service/method-command.ts";
 export type { InputOf } from "./service/service-definition.ts";

@@ -10,9 +10,11 @@ import {
   RpcPool,
   type Metadata,
 } from "@dt/rpc";
-import { linkOptionsOf, mergeMetadata } from "@dt/rpc/internal";
+import { MethodIdentity, linkOptionsOf, mergeMetadata } from "@dt/rpc/internal";
 import {
+  DESCRIBE,
   describeCommand,
+  isNamed,
   type Description,
   FIRST_GROUP,
   type MethodDescription,
@@ -48,7 +50,7 @@ export interface Transport {
   ): Promise<unknown>;
   /** Opens a live read, whose messages are JSON. Absent for a service without state. */
   watch?(
-    command: number,
+    method: MethodDescription,
     shard: number,
     input: string,
     options: WatchOptions,
@@ -87,7 +89,7 @@ function withMetadata(transport: Transport, defaults: Metadata | undefined): Tra
     describe: (isFirst, options) => transport.describe(isFirst, merged(options)),
     call: (method, shard, input, options) => transport.call(method, shard, input, merged(options)),
     ...(watch && {
-      watch: (command, shard, input, options) => watch(command, shard, input, merged(options)),
+      watch: (method, shard, input, options) => watch(method, shard, input, merged(options)),
     }),
     close: () => transport.close(),
   };
@@ -114,23 +116,27 @@ export function isUnknownMethod({ remoteCode }: RpcError): boolean {
 }
 
 function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Transport {
-  const calls = new Map<number, JsonCall>();
+  const calls = new WeakMap<MethodDescription, JsonCall>();
   const call = (
-    name: string,
-    command: number,
+    method: MethodDescription,
     input: string,
     options: CallOptions = {},
   ): Promise<unknown> => {
-    let send = calls.get(command);
+    const { name, command } = method;
+    let send = calls.get(method);
     if (send === undefined) {
-      const commands = { [name]: command };
-      const client = createClient(rpcDefinition(service, [name]), pool, {
-        timeoutMs,
-        waitForConnection: true,
-        commands,
-      });
+      const commands = isNamed(service, { name, command }) ? {} : { [name]: command };
+      const client = createClient(
+        rpcDefinition(service, [name, ...(method.sharesWith ?? [])]),
+        pool,
+        {
+          timeoutMs,
+          waitForConnection: true,
+          commands,
+        },
+      );
       send = client[name] as unknown as JsonCall;
-      calls.set(command, send);
+      calls.set(method, send);
     }
     const { timeoutMs: given, signal, metadata } = options;
     const isPlain = given === undefined && metadata === undefined && signal === undefined;
@@ -138,8 +144,11 @@ function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Trans
   };
   return {
     describe: (_, options) =>
-      described(service, call("dt.describe", describeCommand(service), "", options)),
-    call: ({ name, command }, _, input, options) => call(name, command, input, options),
+      described(
+        service,
+        call({ name: DESCRIBE, kind: "call", command: describeCommand(service) }, "", options),
+      ),
+    call: (method, _, input, options) => call(method, input, options),
     close: () => pool.close(),
   };
 }
@@ -147,6 +156,18 @@ function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Trans
 function raftTransport(service: string, raft: RaftClient, groupId: number): Transport {
   /** The shards that are known to exist. The nodes may still be creating the others. */
   const created = new Set<number>();
+  const identities = new WeakMap<MethodDescription, MethodIdentity | null>();
+  const identityOf = (method: MethodDescription): MethodIdentity | undefined => {
+    if (!identities.has(method)) {
+      const name = `${service}/${method.name}`;
+      identities.set(
+        method,
+        isNamed(service, method) ? new MethodIdentity(name, method.sharesWith !== undefined) : null,
+      );
+    }
+    return identities.get(method) ?? undefined;
+  };
+  const describing = new MethodIdentity(`${service}/${DESCRIBE}`, false);
   const whenCreated = async <T>(
     given: number | undefined,
     call: (timeoutMs: number) => Promise<T>,
@@ -165,11 +186,13 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
     }
   };
   const send: Transport["call"] = (
-    { kind, command },
+    called,
     shard,
     input,
     { timeoutMs, signal, metadata, replica = false, stale = false },
   ) => {
+    const { kind, command } = called;
+    const method = identityOf(called);
     const minSilenceMs = reportWaitMs(timeoutMs ?? raft.timeoutMs);
     if (kind === "write") {
       const options = {
@@ -178,6 +201,7 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
         signal,
         metadata,
         isEarlyRejection,
+        method,
         slowCode: BLOCKED,
         minSilenceMs,
       };
@@ -191,6 +215,7 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
       timeoutMs,
       signal,
       metadata,
+      method,
       slowCode: BLOCKED,
       minSilenceMs,
     };
@@ -199,7 +224,14 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
   return {
     describe: (isFirst, { timeoutMs: given, signal, metadata } = {}) =>
       whenCreated(given, (timeoutMs) => {
-        const options = { idempotent: true, anyMember: isFirst, timeoutMs, signal, metadata };
+        const options = {
+          idempotent: true,
+          anyMember: isFirst,
+          timeoutMs,
+          signal,
+          metadata,
+          method: describing,
+        };
         return described(
           service,
           raft.call(describeCommand(service), groupId, encodeNothing, null, decodeValue, options),
@@ -215,10 +247,16 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
         return result;
       });
     },
-    async watch(command, shard, input, { timeoutMs = raft.timeoutMs, signal, metadata }) {
+    async watch(method, shard, input, { timeoutMs = raft.timeoutMs, signal, metadata }) {
       if (shard > 0 && !created.has(shard)) {
         await whenCreated(timeoutMs, (leftMs) => {
-          const options = { idempotent: true, timeoutMs: leftMs, signal, metadata };
+          const options = {
+            idempotent: true,
+            timeoutMs: leftMs,
+            signal,
+            metadata,
+            method: describing,
+          };
           return raft.call(
             describeCommand(service),
             groupId + shard,
@@ -239,7 +277,12 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
         minSilenceMs: reportWaitMs(Infinity),
       };
       return raft.stream(
-        { command, encode: writeText, decode: readText },
+        {
+          command: method.command,
+          identity: identityOf(method),
+          encode: writeText,
+          decode: readText,
+        },
         groupId + shard,
         () => request,
         options,

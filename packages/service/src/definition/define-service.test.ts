@@ -37,7 +37,7 @@ test.each([
   expect(() => defineService({ ...base, ...change } as typeof base)).toThrow(problem);
 });
 
-test("two methods with one number are rejected until one gets an id", () => {
+test("an id must not have the number of another method", () => {
   const names = new Map<number, string>();
   let second = "m0";
   for (let at = 1; !names.has(methodCommand("shop", second)); second = `m${at++}`) {
@@ -49,7 +49,8 @@ test("two methods with one number are rejected until one gets an id", () => {
       ...base,
       methods: ({ read }) => ({ [first]: read(() => 1), [second]: read(() => 2, { id }) }),
     });
-  expect(() => define()).toThrow(`${second}: has the same number as ${first}`);
+  expect(() => define()).not.toThrow();
+  expect(() => define(first)).toThrow(`${second}: has the same number as ${first}`);
   expect(Object.keys(define("other").methods)).toEqual([first, second]);
 });
 

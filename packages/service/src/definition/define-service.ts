@@ -3,7 +3,7 @@ import { is, isRecord, isStandardSchema } from "@dt/codec/internal";
 import { checker } from "../errors.ts";
 import { inspectState } from "@dt/raft/internal";
 import type { SqliteDatabase } from "../sqlite/database.ts";
-import { commandOf, describeCommand, FIRST_GROUP } from "./description.ts";
+import { commandOf, DESCRIBE, describeCommand, FIRST_GROUP } from "./description.ts";
 import type { IfNoField, Mistake } from "./mistakes.ts";
 import type {
   CallBuilders,
@@ -168,7 +168,8 @@ function builder(kind: Method["kind"]): (...args: unknown[]) => Method {
 
 function methodProblems({ name: service, methods, state }: Service): string[] {
   const problems: string[] = [];
-  const owners = new Map([[describeCommand(service), "a built-in method"]]);
+  const hasId = (name: string): boolean => (methods[name]?.id ?? name) !== name;
+  const owners = new Map([[describeCommand(service), DESCRIBE]]);
   for (const [name, method] of Object.entries(methods)) {
     if (
       !isRecord(method) ||
@@ -187,10 +188,10 @@ function methodProblems({ name: service, methods, state }: Service): string[] {
       problems.push(`${name}: a ${method.kind} must be synchronous`);
     }
     const command = commandOf(service, name, method);
-    if (owners.has(command)) {
-      problems.push(
-        `${name}: has the same number as ${owners.get(command)}; give the newer method another id`,
-      );
+    const owner = owners.get(command);
+    // Only the name tells two methods with one command apart.
+    if (owner !== undefined && (name === DESCRIBE || [name, owner].some(hasId))) {
+      problems.push(`${name}: has the same number as ${owner}; give the newer method another id`);
     }
     owners.set(command, name);
   }

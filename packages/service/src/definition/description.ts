@@ -21,6 +21,8 @@ export interface MethodDescription {
   readonly name: string;
   readonly kind: Method["kind"];
   readonly command: number;
+  /** The other methods with this command. A server of 0.6.0 could mistake a call for one of them. */
+  readonly sharesWith?: readonly string[];
 }
 
 /** The first byte of a read's request. The input follows it as JSON. A write's request has only the input. */
@@ -38,17 +40,32 @@ export function commandOf(service: string, name: string, { id = name }: Method):
   return methodCommand(service, id);
 }
 
+/** Whether the command is that of the method's own name, and not of an `id`. Calls then carry the name, so such methods may share a command. */
+export function isNamed(
+  service: string,
+  { name, command }: Omit<MethodDescription, "kind">,
+): boolean {
+  return command === methodCommand(service, name);
+}
+
+export const DESCRIBE = "dt.describe";
+
 /** The command that returns the `Description` as JSON. */
 export function describeCommand(service: string): number {
-  return methodCommand(service, "dt.describe");
+  return methodCommand(service, DESCRIBE);
 }
 
 export function describe(service: Service, rollsBack: boolean = false): Description {
-  const methods = Object.entries(service.methods).map(([name, method]) => ({
+  const all = Object.entries(service.methods).map(([name, method]) => ({
     name,
     kind: method.kind,
     command: commandOf(service.name, name, method),
   }));
+  const byCommand = Map.groupBy(all, ({ command }) => command);
+  const methods = all.map((method) => {
+    const others = byCommand.get(method.command)?.filter((each) => each !== method) ?? [];
+    return others.length === 0 ? method : { ...method, sharesWith: others.map(({ name }) => name) };
+  });
   const { shards = 1, shardBy, groupId } = service.state === undefined ? {} : service;
   return { methods, shards, shardBy, groupId, rollsBack };
 }

@@ -28,10 +28,7 @@ export interface CallContext extends ReadContext {
 
 /** The options of one method. */
 export interface MethodOptions {
-  /**
-   * Identifies the method in requests and in the log. Default: its name. To rename a method, set this to the old name. Set it
-   * also if `defineService` reports that a new method has the number of another.
-   */
+  /** Identifies the method in requests and in the log. Default: its name. To rename a method, set this to the old name. */
   readonly id?: string | undefined;
 }
 

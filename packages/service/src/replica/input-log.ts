@@ -66,7 +66,7 @@ export class InputLog {
   readonly #runner: MethodRunner;
   readonly #backend: Backend;
   readonly #isStrict: boolean;
-  readonly #writes = new Map<number, KnownWrite>();
+  readonly #writes = new Map<number, KnownWrite[]>();
   /** The first one, until a check covers it. */
   #thrown: Thrown | null = null;
   /** The last one whose error `suggestsOldSchema`. Each needs its own check, because different causes share a message. */
@@ -88,7 +88,10 @@ export class InputLog {
     this.#isStrict = service.ignoreDivergence !== true;
     for (const [name, method] of Object.entries(service.methods)) {
       if (method.kind === "write") {
-        this.#writes.set(commandOf(service.name, name, method), {
+        const command = commandOf(service.name, name, method);
+        const writes = this.#writes.get(command) ?? [];
+        this.#writes.set(command, writes);
+        writes.push({
           name,
           capability: methodCapability(name, method),
           run: method.run as Write,
@@ -99,6 +102,13 @@ export class InputLog {
     }
   }
 
+  /** Whether this write shares its command with another one. An input names only the command, so the write must wait for effects. */
+  isAmbiguous(capability: string): boolean {
+    return [...this.#writes.values()].some(
+      (writes) => writes.length > 1 && writes.some((each) => each.capability === capability),
+    );
+  }
+
   /** `input` is the output of `encodeValue`. `seed` needs no escaping. */
   encodeWrite(command: number, caller: string, input: string, seed: string): Buffer {
     const who = JSON.stringify(caller);
@@ -106,7 +116,7 @@ export class InputLog {
       return Buffer.from(`[${who}${input === "" ? "" : ","}${input}]`);
     }
     const rest = input === "" ? "" : `,"i":${input}`;
-    const { capability, source } = this.#writes.get(command) as KnownWrite;
+    const { capability, source } = this.#writeOf(command) as KnownWrite;
     const version = this.#progress.versions.get(capability) ?? 1;
     return Buffer.from(`{"c":${who},"v":${version},"f":${source},"s":"${seed}"${rest}}`);
   }
@@ -190,7 +200,7 @@ export class InputLog {
     const progress = this.#progress;
     const isOld = Array.isArray(payload);
     const number = isOld ? 1 : payload.v;
-    const write = this.#writes.get(bizType);
+    const write = this.#writeOf(bizType);
     if (write === undefined) {
       throw progress.otherVersion(`the write with the number ${bizType}`);
     }
@@ -214,6 +224,13 @@ export class InputLog {
       progress.suspectIndex = index;
     }
     return this.#record(index, outcome);
+  }
+
+  #writeOf(command: number): KnownWrite | undefined {
+    const writes = this.#writes.get(command) ?? [];
+    return writes.length > 1
+      ? writes.find(({ capability }) => this.#progress.versions.has(capability))
+      : writes[0];
   }
 
   #onThrown(thrown: Thrown): void {
@@ -280,7 +297,10 @@ export class InputLog {
   #checkVersions(capabilities: readonly string[]): void {
     for (const [number, method] of capabilities.map(parseVersion)) {
       const isNewer = number > (this.#progress.versions.get(method) ?? 1);
-      if (isNewer && [...this.#writes.values()].some((w) => w.hasRun && w.capability === method)) {
+      if (
+        isNewer &&
+        [...this.#writes.values()].flat().some((w) => w.hasRun && w.capability === method)
+      ) {
         throw this.#progress.otherVersion(`an earlier version of ${method}`, FOLD_VERSIONS);
       }
     }

@@ -8,7 +8,14 @@ import {
   type ServiceError,
   Status,
 } from "@dt/rpc";
-import { describe, describeCommand, IS_WRITE, ReadMode } from "../definition/description.ts";
+import {
+  describe,
+  DESCRIBE,
+  describeCommand,
+  isNamed,
+  IS_WRITE,
+  ReadMode,
+} from "../definition/description.ts";
 import type { ReplicatedService } from "../definition/service.ts";
 import { Rejection, UNSUPPORTED } from "../errors.ts";
 import { failureOf } from "../replica/entries.ts";
@@ -29,14 +36,14 @@ export function addReplicaCommands(
   live: LiveReads,
   gateways: Gateways,
 ): void {
-  table.on(
+  table.onMethod(
     describeCommand(service.name),
     (request) => request.reply(writeText, JSON.stringify(describe(service, shard.rollsBack))),
-    `${service.name}/dt.describe`,
+    `${service.name}/${DESCRIBE}`,
   );
   for (const [name, route] of shard.routes) {
     const isRead = service.methods[name]?.kind === "read";
-    table.on(
+    table[isNamed(service.name, route) ? "onMethod" : "on"](
       route.command,
       (request, body, start, end) => {
         // The client may know the method from a version in which it had the other kind. No input starts with a mode.

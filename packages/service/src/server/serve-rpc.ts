@@ -6,7 +6,7 @@ import {
   type ServerOptions,
   type ServiceContext,
 } from "@dt/rpc";
-import { describe, describeCommand } from "../definition/description.ts";
+import { describe, DESCRIBE, describeCommand, isNamed } from "../definition/description.ts";
 import { rpcDefinition } from "../definition/rpc-definition.ts";
 import type { CallContext, Method, RpcService } from "../definition/service.ts";
 import { encodeValue, readInput } from "../definition/values.ts";
@@ -89,14 +89,18 @@ export async function serveRpc(
     rpcDefinition(service.name, Object.keys(service.methods)),
     Object.fromEntries(methods.map(([name, method]) => [name, implement(name, method)])) as never,
     {
-      commands: Object.fromEntries(description.methods.map(({ name, command }) => [name, command])),
+      commands: Object.fromEntries(
+        description.methods
+          .filter((each) => !isNamed(service.name, each))
+          .map(({ name, command }) => [name, command]),
+      ),
     },
   );
   const described = Buffer.from(JSON.stringify(description));
-  server.commands.on(
+  server.commands.onMethod(
     describeCommand(service.name),
     (request) => request.replyBytes(described),
-    `${service.name}/dt.describe`,
+    `${service.name}/${DESCRIBE}`,
   );
   const bound = (await server.listen(address)) as HostPort;
   const close = (): Promise<void> =>

@@ -84,7 +84,7 @@ export class LiveReads {
     if (input.length > MAX_INPUT_BYTES) {
       throw new Rejection(LIMIT, "the input of a live read exceeds 16 KiB");
     }
-    const key = `${route.command} ${input.toString("latin1")}`;
+    const key = `${JSON.stringify(route.name)} ${input.toString("latin1")}`;
     const known = this.#queries.get(key);
     if (
       this.#count >= MAX_SUBSCRIBERS ||
