@@ -11,10 +11,8 @@ const OPTIONS = { path: "/srv/data", clusterId: "orders", nodeId: 3 };
 function depsOn(disk: FaultyDisk): DataDirectoryDeps & { locked: string[]; everLocked: string[] } {
   const locked: string[] = [];
   const everLocked: string[] = [];
-  return {
+  const deps: DataDirectoryDeps = {
     fileSystem: disk,
-    locked,
-    everLocked,
     async lock(path) {
       await Promise.resolve();
       locked.push(path);
@@ -27,6 +25,9 @@ function depsOn(disk: FaultyDisk): DataDirectoryDeps & { locked: string[]; everL
       };
     },
   };
+  // An enumerable field would be an unknown option.
+  const records = { locked: { value: locked }, everLocked: { value: everLocked } };
+  return Object.defineProperties(deps, records) as ReturnType<typeof depsOn>;
 }
 
 function newDisk(): FaultyDisk {
