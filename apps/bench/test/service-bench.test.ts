@@ -15,10 +15,13 @@ test("the service benchmark measures each load on both sides", async () => {
     "read",
     "memoryWrite",
     "sqliteWrite",
+    "largeState",
     "sqliteWritesPerSecond",
     "shardedWritesPerSecond",
   ]);
-  expect(Object.values(report).map((row) => Object.keys(row).length)).toEqual([5, 5, 5, 3, 3, 3]);
+  expect(Object.values(report).map((row) => Object.keys(row).length)).toEqual([
+    5, 5, 5, 3, 7, 3, 3,
+  ]);
   for (const [load, row] of Object.entries(report)) {
     // CPU time is measured only on Linux.
     if (process.platform === "linux" || load.endsWith("PerSecond")) {

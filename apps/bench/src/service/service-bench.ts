@@ -24,6 +24,7 @@ import {
   UPSERT,
   writeJson,
 } from "./counters.ts";
+import { measureLargeState } from "./large-state.ts";
 
 interface ServiceBenchOptions extends WarmUp {
   readonly seconds: number;
@@ -108,6 +109,7 @@ export async function runServiceBench(
   );
   return {
     ...report,
+    largeState: await measureLargeState(),
     sqliteWritesPerSecond: { threeNodes, plain, ratio: rounded(threeNodes / plain) },
     shardedWritesPerSecond: { twoNodes, oneNode, ratio: rounded(twoNodes / oneNode) },
   };

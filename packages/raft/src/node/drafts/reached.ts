@@ -1,11 +1,22 @@
 // Hot path: per access of a read or a write to the state. Bench: apps/bench service.
 import { copyBytes } from "../objects/restore-value.ts";
 import { ABSENT, type Fields, Kind } from "./access.ts";
-import type { Draft } from "./draft.ts";
+import type { Journal } from "./journal.ts";
 
 const REACHED = Symbol("reached");
 /** The only property of a map's or a set's proxy. Without it, `isDeepStrictEqual` would find any two of them equal. */
 const CONTENTS = Symbol("contents");
+
+/** What a proxy needs of its `Draft`, which documents these members. */
+interface Draft {
+  readonly journal: Journal;
+  viewOf(value: unknown, parent: Reached, key: unknown): unknown;
+  targetOf(value: unknown): unknown;
+  set(reached: Reached, key: unknown, value: unknown): void;
+  delete(reached: Reached, key: unknown): boolean;
+  clear(reached: Reached): void;
+  splice(reached: Reached, start: number, count: number, items: readonly unknown[]): unknown[];
+}
 
 /** Returns the handler of a proxy from any draft, or undefined for another object. */
 export function reachedBy(value: object): Reached | undefined {
