@@ -69,11 +69,11 @@ const initial = () => ({
   at: new Date(0),
   bytes: new Uint16Array(3),
 });
-type State = ReturnType<typeof initial>;
+type Mixed = ReturnType<typeof initial>;
 
 /** Moves, shares, creates and deletes objects. A third of the writes throw at the end. */
 function randomWrite(seed: number) {
-  return (state: State) => {
+  return (state: Mixed) => {
     const below = seededIntegers(seed);
     const pick = <T>(items: readonly T[]) => items[below(items.length || 1)] as T;
     const seen: unknown[] = [];
@@ -163,7 +163,7 @@ test("random writes give the leader and a replica the state and the results of a
         try {
           return JSON.stringify(write(model));
         } catch (error) {
-          model = deserialize(saved) as State;
+          model = deserialize(saved) as Mixed;
           return (error as Error).message;
         }
       });
