@@ -16,6 +16,12 @@ function config(line: string, isTerminal = false): Promise<Finished> {
   return dt(["config", ...line.split(" ")], { cwd, env, isTerminal });
 }
 
+function kvCommand(line: string): Promise<Finished> {
+  return dt(["kv", ...line.split(" ")], { cwd, env: { DT_ENDPOINTS: cluster.endpoints } });
+}
+
+const RELEASE = "config/pay/releases/0000000001";
+
 const FILES = {
   "application.yml": "db: {password: hunter1}",
   "pay.yml": "api: {secret-key: hunter2}\ndb.password: hunter3\nport: 80",
@@ -31,6 +37,9 @@ beforeAll(async () => {
   expect((await config("import repo --yes")).stdout).not.toContain("hunter");
   await config("import repo --prefix staging --yes");
   await config("draft pay/prod DB_PASSWORD=hunter7");
+  const success = [{ op: "txn", success: [{ op: "get", key: RELEASE }] }];
+  writeFileSync(join(cwd, "txn.json"), JSON.stringify({ success }));
+  writeFileSync(join(cwd, "other.json"), '{"draft": "other"}');
 });
 
 it.for([
@@ -55,8 +64,7 @@ it("prints no listing with masks to a pipe", async () => {
 });
 
 it("exports the keys of releases and drafts with secrets only to a file, or with --reveal", async () => {
-  const run = (line: string): Promise<Finished> =>
-    dt(["kv", "export", ...line.split(" ")], { cwd, env: { DT_ENDPOINTS: cluster.endpoints } });
+  const run = (line: string): Promise<Finished> => kvCommand(`export ${line}`);
   for (const prefix of ["/", "config/staging/pay/dev", "config/pay/prod/draft"]) {
     expect(await run(`- --prefix ${prefix}`)).toMatchObject({ code: 2, stdout: "" });
     expect((await run(`- --prefix ${prefix} --reveal`)).stdout).toContain("hunter");
@@ -64,6 +72,46 @@ it("exports the keys of releases and drafts with secrets only to a file, or with
   expect((await run("exported")).code).toBe(0);
   await config("draft harmless port=80");
   expect((await run("- --prefix config/harmless")).stdout).toContain("port");
+});
+
+it.for([
+  `get ${RELEASE}`,
+  `get ${RELEASE} --stale -o json`,
+  "list config -r -o json",
+  "tree config/pay -o json",
+  `history ${RELEASE} -o json`,
+  `watch ${RELEASE} --initial --limit 1 -o raw`,
+  "diff 1 config/pay -o json",
+  "rollback 1 config/pay --dry-run -o json",
+  "import other.json --prefix config/pay/prod --dry-run -o json",
+  "txn txn.json",
+])("dt kv %s prints a secret only with --reveal", async (line) => {
+  const refused = await kvCommand(line);
+  expect(refused).toMatchObject({ code: 2, stdout: "" });
+  expect(refused.stderr).toContain("--reveal");
+  expect((await kvCommand(`${line} --reveal`)).stdout).toContain("hunter");
+});
+
+it.for(["list config -r --keys-only", "list config/pay", "tree config --depth 2"])(
+  "dt kv %s needs no --reveal, because it prints no record",
+  async (line) => expect((await kvCommand(line)).code).toBe(0),
+);
+
+it("withholds the past values of a namespace whose marks were deleted with it", async () => {
+  await config("secret gone token");
+  await config("draft gone token=hunter9");
+  await config("publish gone");
+  const success = [{ op: "delete", key: "config/gone", recursive: true, previous: true }];
+  writeFileSync(join(cwd, "delete.json"), JSON.stringify({ success }));
+  const deleted = await kvCommand("txn delete.json");
+  expect(deleted).toMatchObject({ code: 2, stdout: "" });
+  const [, revision] = /ran its success branch at revision (\d+)/u.exec(deleted.stderr) ?? [];
+  const watch = `watch config/gone -r --from ${revision} --previous --limit 1`;
+  expect((await kvCommand(watch)).code).toBe(0);
+  for (const line of [`${watch} -o json`, "history config/gone -r -o json"]) {
+    expect(await kvCommand(line)).toMatchObject({ code: 2, stdout: "" });
+    expect((await kvCommand(`${line} --reveal`)).stdout).toContain("hunter9");
+  }
 });
 
 it("stores only the marks of the namespace and its parent", async () => {

@@ -153,6 +153,13 @@ it("warns a login that cannot read the marks of application, and audits the secr
   await expect.poll(audit).toMatch(/token:ci +reveal/u);
   expect(await run("root", "config get team/pay password --reveal")).toBe("hunter2");
   await expect.poll(audit).toMatch(/scram:root +reveal/u);
+  for (const [name, line] of Object.entries({ one: "get", two: "export - --prefix" })) {
+    await run("ci", `config draft team/${name} password=hunter4`);
+    expect(await run("ci", `kv ${line} config/team/${name}/draft --reveal`)).toContain("hunter4");
+    await expect
+      .poll(() => run("root", `audit --action reveal --target team/${name}`))
+      .toMatch(/token:ci +reveal/u);
+  }
   expect(await run("ci", "config get team/pay --release 9")).toContain(
     "dt config history team/pay",
   );

@@ -16,7 +16,11 @@ export { commitChanges, type Origin, type PendingRelease } from "./releases/rele
 export { RolloutDriver } from "./releases/rollouts/rollout-driver.ts";
 export { SHARED } from "./releases/values/profile-secrets.ts";
 export * from "./releases/values/secrets.ts";
-export { namespaceWithSecrets } from "./releases/values/stored-secrets.ts";
+export {
+  mayHaveSecret,
+  recordsByNamespace,
+  type KeyNode,
+} from "./releases/values/stored-secrets.ts";
 export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./server/denial.ts";
 export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/values/spelled-number.ts";
 export { packValues, unpackValues, type PackedValues } from "./releases/values/stored-values.ts";

@@ -1,13 +1,15 @@
 import { nodeJson } from "@dt/server/internal";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withStore, type ConnectOptions } from "../client/connect.ts";
+import { withStore } from "../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { LastHeader } from "./last-header.ts";
 import { NODE_HEAD, nodeRow } from "./node-text.ts";
+import { SecretGuard, type RevealOptions } from "./secret-guard.ts";
+import { trimKey } from "./trim-key.ts";
 
-interface GetOptions extends ConnectOptions {
+interface GetOptions extends RevealOptions {
   readonly stale: boolean;
   readonly rev?: number;
   readonly output: OutputFormat;
@@ -20,7 +22,11 @@ export async function getKey(context: CliContext, key: string, options: GetOptio
   const node = await withStore(
     context,
     options,
-    (tree) => tree.get(key, { stale, revision, onHeader }),
+    async (tree) => {
+      const found = await tree.get(key, { stale, revision, onHeader });
+      await new SecretGuard(context, options).check(tree, [[trimKey(key), found]]);
+      return found;
+    },
     { isRead: true },
   );
   if (node === null) {

@@ -2,13 +2,14 @@ import type { KvEntry, KvKey, ListOptions, KvPage } from "@dt/kv";
 import { type Store, nodeJson } from "@dt/server/internal";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withStore, type ConnectOptions } from "../client/connect.ts";
+import { withStore } from "../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat, printOutput } from "../output.ts";
 import { print } from "../terminal.ts";
 import { listPages } from "./list-pages.ts";
 import { keyName, NODE_HEAD, nodeRow } from "./node-text.ts";
+import { SecretGuard, type RevealOptions } from "./secret-guard.ts";
 
-interface ListCommandOptions extends ConnectOptions {
+interface ListCommandOptions extends RevealOptions {
   readonly recursive: boolean;
   readonly keysOnly: boolean;
   readonly limit?: number;
@@ -30,6 +31,14 @@ export async function listKeys(
       for await (const page of listPages((next) => read(tree, next), request)) {
         entries.push(...page.entries);
       }
+      const nodes = entries.map(
+        (entry: KvKey | KvEntry) => [entry.key, "node" in entry ? entry.node : null] as const,
+      );
+      await new SecretGuard(context, options).check(
+        tree,
+        nodes,
+        "pass --keys-only, or --reveal to print them",
+      );
       return entries;
     };
     return withStore(context, options, collect, { isLong: true, isRead: true });

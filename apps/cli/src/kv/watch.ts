@@ -1,13 +1,14 @@
 import type { KvChange, KvEvent, WatchOptions } from "@dt/kv";
 import { nodeJson } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
-import { withLastingStore, type ConnectOptions } from "../client/connect.ts";
+import { withLastingStore } from "../client/connect.ts";
 import { StopSignal } from "../stop-signal.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { keyName, valueText } from "./node-text.ts";
+import { SecretGuard, type RevealOptions } from "./secret-guard.ts";
 
-interface WatchCommandOptions extends ConnectOptions, Omit<WatchOptions, "signal" | "timeoutMs"> {
+interface WatchCommandOptions extends RevealOptions, Omit<WatchOptions, "signal" | "timeoutMs"> {
   readonly limit?: number;
   readonly output: OutputFormat;
 }
@@ -38,7 +39,18 @@ export async function watchKey(
       using stop = new StopSignal();
       stop.signal.addEventListener("abort", () => watch.close());
       let left = limit;
+      const guard = new SecretGuard(context, options);
       for await (const change of watch) {
+        await guard.check(
+          tree,
+          change.events.flatMap(
+            (event) =>
+              [
+                [event.key, event.node],
+                [event.key, output === "json" ? event.previous : null],
+              ] as const,
+          ),
+        );
         await print(context.terminal.stdout, textOf(change, output));
         left--;
         if (left === 0) {

@@ -1,14 +1,15 @@
 import { nodeJson } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { withTreeToRead } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { print } from "../../terminal.ts";
 import { describeChange, describeRemoval } from "../import-export/import-diff.ts";
-import { changesBetween, type NodeChange } from "./tree-changes.ts";
+import { changesBetween, nodesOf, type NodeChange } from "./tree-changes.ts";
 import { readState } from "./tree-state.ts";
 import { trimKey } from "../trim-key.ts";
+import { SecretGuard, type RevealOptions } from "../secret-guard.ts";
 
-interface DiffOptions extends ConnectOptions {
+interface DiffOptions extends RevealOptions {
   readonly to?: number;
   readonly output: OutputFormat;
 }
@@ -28,7 +29,9 @@ export async function diffTree(
         await readState(tree, trimKey(key), revision),
         await readState(tree, trimKey(key), options.to),
       ];
-      return changesBetween(before, after);
+      const found = changesBetween(before, after);
+      await new SecretGuard(context, options).check(tree, nodesOf(found));
+      return found;
     },
     { isLong: true },
   );

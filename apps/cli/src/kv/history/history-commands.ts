@@ -14,6 +14,7 @@ import { showHistory } from "./history.ts";
 import { rollBack } from "./rollback.ts";
 import { drawTree } from "./tree.ts";
 import { print } from "../../terminal.ts";
+import { REVEAL } from "../secret-guard.ts";
 import { positiveInteger } from "../../arguments.ts";
 import { notes } from "../../help-notes.ts";
 
@@ -52,6 +53,7 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .argument("[directory]", "default: the root", "")
     .option("--depth <n>", "maximum depth", positiveInteger)
     .option("--rev <n>", "show the tree as of this revision", positiveInteger)
+    .addOption(REVEAL)
     .addOption(outputOption())
     .action((directory, options) => drawTree(context, directory, options));
 
@@ -60,6 +62,7 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .argument("<key>", "a key, or a directory with -r")
     .option("-r, --recursive", "include everything below the directory", false)
     .option("--limit <n>", "maximum number of changes to show", positiveInteger)
+    .addOption(REVEAL)
     .addOption(outputOption())
     .action((key, options) => showHistory(context, key, options));
 
@@ -80,6 +83,7 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .addArgument(REVISION)
     .addArgument(KEY)
     .option("--to <n>", "compare with this revision; default: the current one", positiveInteger)
+    .addOption(REVEAL)
     .addOption(outputOption())
     .action((revision, key, options) => diffTree(context, revision, key, options));
 
@@ -96,6 +100,7 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .addArgument(KEY)
     .option("--dry-run", "show what would change without writing", false)
     .option("--yes", "skip the confirmation for a large rollback", false)
+    .addOption(REVEAL)
     .addOption(outputOption())
     .action((revision, key, options) => rollBack(context, revision, key, options));
 }

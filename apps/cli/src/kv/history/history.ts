@@ -1,13 +1,14 @@
 import { KvError, type KvEvent } from "@dt/kv";
 import { type Store, type StoreWatch, nodeJson } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
-import { withLastingStore, type ConnectOptions } from "../../client/connect.ts";
+import { withLastingStore } from "../../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../../output.ts";
 import { print } from "../../terminal.ts";
 import { keyName, valueText } from "../node-text.ts";
 import { currentRevision } from "./tree-state.ts";
+import { SecretGuard, type RevealOptions } from "../secret-guard.ts";
 
-interface HistoryOptions extends ConnectOptions {
+interface HistoryOptions extends RevealOptions {
   readonly recursive: boolean;
   readonly limit?: number;
   readonly output: OutputFormat;
@@ -24,13 +25,19 @@ export async function showHistory(
   options: HistoryOptions,
 ): Promise<void> {
   const { recursive, limit, output } = options;
-  const events = await withLastingStore(
+  const shown = await withLastingStore(
     context,
     options,
-    (tree) => readHistory(tree, key, recursive),
+    async (tree) => {
+      const events = (await readHistory(tree, key, recursive)).toReversed().slice(0, limit);
+      await new SecretGuard(context, options).check(
+        tree,
+        events.map((event) => [event.key, event.node]),
+      );
+      return events;
+    },
     { isRead: true },
   );
-  const shown = events.toReversed().slice(0, limit);
   await print(
     context.terminal.stdout,
     output === "json"

@@ -7,15 +7,16 @@ import type { Terminal } from "../../terminal.ts";
 import { hasLeasedParent, leasedKeys, parentsOf, warnOfLeased } from "../leased-keys.ts";
 import { changeJson, describeChanges } from "./diff.ts";
 import { planRollback, type RollbackStep } from "./rollback-plan.ts";
-import { changesBetween, type NodeChange } from "./tree-changes.ts";
+import { changesBetween, nodesOf, type NodeChange } from "./tree-changes.ts";
 import { readState } from "./tree-state.ts";
+import { SecretGuard, type RevealOptions } from "../secret-guard.ts";
 import { trimKey } from "../trim-key.ts";
 import { requireConfirmation } from "../../prompt.ts";
 
 /** Up to this many keys change without confirmation. */
 const FEW_KEYS = 10;
 
-interface RollbackOptions extends WriteOptions {
+interface RollbackOptions extends WriteOptions, RevealOptions {
   readonly dryRun: boolean;
   readonly yes: boolean;
   readonly output: OutputFormat;
@@ -32,7 +33,13 @@ export async function rollBack(
   const { changes, leased } = await withTree(
     context,
     options,
-    (tree) => changesTo(tree, revision, trimKey(key)),
+    async (tree) => {
+      const found = await changesTo(tree, revision, trimKey(key));
+      if (options.dryRun || options.output === "json") {
+        await new SecretGuard(context, options).check(tree, nodesOf(found.changes));
+      }
+      return found;
+    },
     { isLong: true, isRead: true },
   );
   warnOfLeased(terminal, leased);

@@ -1,4 +1,5 @@
 import type { KvNode } from "@dt/kv";
+import type { KeyNode } from "@dt/kv/internal";
 import type { TreeState } from "./tree-state.ts";
 
 /** The change of a key between two states. Null means that the key does not exist. */
@@ -21,6 +22,17 @@ export function changesBetween(
     }
   }
   return changes.toSorted((a, b) => (pathOf(a) < pathOf(b) ? -1 : 1));
+}
+
+/** Returns both sides of each change. */
+export function nodesOf(changes: readonly NodeChange[]): KeyNode[] {
+  return changes.flatMap(
+    ({ key, before, after }) =>
+      [
+        [key, before],
+        [key, after],
+      ] as const,
+  );
 }
 
 function isSame({ before, after }: NodeChange): boolean {

@@ -2,14 +2,15 @@ import type { KvNode } from "@dt/kv";
 import { nodeJson } from "@dt/server/internal";
 import { CliError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { withTreeToRead } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { print } from "../../terminal.ts";
 import { keyName, shortText } from "../node-text.ts";
 import { readState } from "./tree-state.ts";
 import { trimKey } from "../trim-key.ts";
+import { SecretGuard, type RevealOptions } from "../secret-guard.ts";
 
-interface TreeOptions extends ConnectOptions {
+interface TreeOptions extends RevealOptions {
   readonly rev?: number;
   readonly depth?: number;
   readonly output: OutputFormat;
@@ -22,15 +23,26 @@ export async function drawTree(
   { rev, depth = Infinity, ...options }: TreeOptions,
 ): Promise<void> {
   const key = trimKey(directory);
-  const { nodes } = await withTreeToRead(context, options, (tree) => readState(tree, key, rev), {
-    isLong: true,
-  });
+  const { nodes, shown } = await withTreeToRead(
+    context,
+    options,
+    async (tree) => {
+      const state = await readState(tree, key, rev);
+      const printed = [...state.nodes].filter(([child]) => depthBelow(key, child) <= depth);
+      await new SecretGuard(context, options).check(
+        tree,
+        printed,
+        "lower --depth, or pass --reveal to print them",
+      );
+      return { nodes: state.nodes, shown: printed };
+    },
+    { isLong: true },
+  );
   if (nodes.size === 0) {
     throw new CliError({ code: "DT_CLI_NOT_FOUND", key });
   }
   const { stdout } = context.terminal;
   if (options.output === "json") {
-    const shown = [...nodes].filter(([child]) => depthBelow(key, child) <= depth);
     await print(stdout, formatJson(shown.map(([child, node]) => nodeJson(child, node))));
     return;
   }

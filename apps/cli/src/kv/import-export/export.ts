@@ -1,7 +1,7 @@
 import { chmod, mkdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { KvClient, KvNode } from "@dt/kv";
-import { leafOf, namespaceWithSecrets } from "@dt/kv/internal";
+import { leafOf } from "@dt/kv/internal";
 import {
   buildTree,
   countLeaves,
@@ -10,21 +10,21 @@ import {
   writeTree,
   type TreeFormat,
 } from "@dt/server/internal";
-import { CliError, fileError, usageError } from "../../cli-error.ts";
+import { CliError, fileError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { withTreeToRead } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { startProgress, type Progress } from "../../progress.ts";
 import { print } from "../../terminal.ts";
 import { hasLeasedParent, leasedKeys, warnOfLeased } from "../leased-keys.ts";
 import { listPages } from "../list-pages.ts";
 import { trimKey } from "../trim-key.ts";
+import { SecretGuard, type RevealOptions } from "../secret-guard.ts";
 
-interface ExportOptions extends ConnectOptions {
+interface ExportOptions extends RevealOptions {
   readonly prefix: string;
   readonly format?: TreeFormat;
   readonly includeLeased: boolean;
-  readonly reveal: boolean;
   readonly output: OutputFormat;
 }
 
@@ -53,11 +53,11 @@ export async function exportTree(
         (total) => startProgress(terminal.stderr, "export", total),
         options.includeLeased,
       );
-      const isPrinted = directory === STDOUT && !options.reveal;
-      const namespace = isPrinted ? await namespaceWithSecrets(store, read.nodes) : null;
-      if (namespace !== null) {
-        throw usageError(
-          `the export may contain secret values of namespace ${namespace}: export to a directory, or pass --reveal to print them`,
+      if (directory === STDOUT) {
+        await new SecretGuard(context, options).check(
+          store,
+          read.nodes,
+          "export to a directory, or pass --reveal to print them",
         );
       }
       return read;

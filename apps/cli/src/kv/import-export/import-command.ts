@@ -1,7 +1,7 @@
 import type { KvClient } from "@dt/kv";
 import { CliError, usageError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
-import { withTree, withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { withTree, withTreeToRead } from "../../client/connect.ts";
 import { StopSignal } from "../../stop-signal.ts";
 import { CliExit } from "../../exit-code.ts";
 import { formatJson, type OutputFormat, printOutput } from "../../output.ts";
@@ -14,8 +14,9 @@ import { planImport, type ImportPlan } from "./import-plan.ts";
 import { storeNodes, type RejectedKey } from "./import.ts";
 import { confirmRemoval, removeKeys } from "./prune.ts";
 import { trimKey } from "../trim-key.ts";
+import { SecretGuard, type RevealOptions } from "../secret-guard.ts";
 
-export interface ImportOptions extends ConnectOptions, SourceOptions {
+export interface ImportOptions extends RevealOptions, SourceOptions {
   readonly prefix: string;
   readonly dryRun: boolean;
   readonly prune: boolean;
@@ -38,7 +39,17 @@ export async function importTree(
   const plan = await withTreeToRead(
     context,
     options,
-    (store) => planImport(store, nodes, prefix, options.prune),
+    async (store) => {
+      const planned = await planImport(store, nodes, prefix, options.prune);
+      if (options.dryRun) {
+        const { changes, missing, held } = planned;
+        await new SecretGuard(context, options).check(
+          store,
+          [...changes, ...missing].map(({ key }) => [key, held.get(key)]),
+        );
+      }
+      return planned;
+    },
     { isLong: true },
   );
   warnOfLeased(terminal, plan.leased);

@@ -15,6 +15,8 @@ export interface Change {
 export interface ImportPlan {
   /** The nodes to write. */
   readonly nodes: readonly StoredNode[];
+  /** The stored nodes that the document was compared with. */
+  readonly held: ReadonlyMap<string, KvNode>;
   /** Keys of the document that are not written, because they belong to a lease. */
   readonly leased: readonly string[];
   /** New and changed values and new directories, in document order. `before` is null for a new key. */
@@ -73,6 +75,7 @@ export async function planImport(
   const isMixed = (key: string): boolean => !isInTheWay(key) && lists.has(parentsOf(key)[0] ?? "");
   return {
     nodes,
+    held,
     leased: document.filter(isLeased).map(({ key }) => key),
     changes,
     unchanged: nodes.length - changes.length,

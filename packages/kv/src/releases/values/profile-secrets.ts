@@ -19,7 +19,7 @@ interface OtherSecrets {
 
 /** Returns the secret keys of the related namespaces, which include the parent. One that cannot be read has none. */
 export async function otherSecrets(
-  kv: KvClient,
+  kv: Pick<KvClient, "get">,
   { namespace }: ReleaseKeys,
 ): Promise<OtherSecrets> {
   let isSharedDenied = false;

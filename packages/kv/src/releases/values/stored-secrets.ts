@@ -9,34 +9,50 @@ import { isSecret } from "./secrets.ts";
 /** The records that contain values. */
 const RECORD = new RegExp(`^${RELEASES_ROOT}/(.+)/(?:draft|releases/\\d+)$`, "u");
 
-/**
- * Returns a namespace whose draft or release among `nodes` has a marked secret, or null. A record counts as secret if its
- * namespace's marks cannot be read, or if the namespace has marks and the record is corrupt.
- */
-export async function namespaceWithSecrets(
-  kv: KvClient,
-  nodes: ReadonlyMap<string, KvNode>,
-): Promise<string | null> {
-  const records = Map.groupBy(nodes, ([key, { kind }]) =>
-    kind === "value" ? RECORD.exec(key)?.[1] : undefined,
-  );
-  for (const [namespace, all] of records) {
-    if (namespace !== undefined) {
-      const marks = await marksOf(kv, namespace);
-      if (marks === null || (marks.length > 0 && all.some((each) => hasSecret(each, marks)))) {
-        return namespace;
-      }
+/** A key with one of its present or past nodes. */
+export type KeyNode = readonly [key: string, node: KvNode | null | undefined];
+
+type StoredRecord = readonly [key: string, node: KvNode];
+
+/** Returns the drafts and releases among `nodes`, by namespace. */
+export function recordsByNamespace(nodes: Iterable<KeyNode>): Map<string, StoredRecord[]> {
+  const records = new Map<string, StoredRecord[]>();
+  for (const [key, node] of nodes) {
+    const namespace = RECORD.exec(key)?.[1];
+    if (namespace !== undefined && node?.kind === "value") {
+      const all = records.get(namespace) ?? [];
+      all.push([key, node]);
+      records.set(namespace, all);
     }
   }
-  return null;
+  return records;
 }
 
-/** Null if they are denied or corrupt, or if the name is not that of a namespace. */
-async function marksOf(kv: KvClient, namespace: string): Promise<readonly string[] | null> {
+/**
+ * Whether a draft or release of the namespace may have a marked secret. A record counts as secret if the marks cannot be read,
+ * if they may have been deleted with the namespace, or if the namespace has marks and the record is corrupt.
+ */
+export async function mayHaveSecret(
+  kv: Pick<KvClient, "get">,
+  namespace: string,
+  records: readonly StoredRecord[],
+): Promise<boolean> {
+  const marks = await marksOf(kv, namespace);
+  return marks === null || (marks.length > 0 && records.some((each) => hasSecret(each, marks)));
+}
+
+/** Null if they are denied or corrupt, or if there is no such namespace. */
+async function marksOf(
+  kv: Pick<KvClient, "get">,
+  namespace: string,
+): Promise<readonly string[] | null> {
   try {
     const keys = new ReleaseKeys(namespace);
-    const { secrets } = readPolicy(keys.policy, await kv.get(keys.policy));
-    return [...secrets, ...(await otherSecrets(kv, keys)).related];
+    const policy = await kv.get(keys.policy);
+    if ((policy ?? (await kv.get(keys.releases)) ?? (await kv.get(keys.draft))) === null) {
+      return null;
+    }
+    return [...readPolicy(keys.policy, policy).secrets, ...(await otherSecrets(kv, keys)).related];
   } catch (error) {
     if (error instanceof KvError) {
       return null;
@@ -45,7 +61,7 @@ async function marksOf(kv: KvClient, namespace: string): Promise<readonly string
   }
 }
 
-function hasSecret([key, node]: readonly [string, KvNode], marks: readonly string[]): boolean {
+function hasSecret([key, node]: StoredRecord, marks: readonly string[]): boolean {
   const names = orDamage(() =>
     key.endsWith("/draft")
       ? readDraft(key, node).flatMap((entry) => (entry.value === undefined ? [] : entry.key))
