@@ -18,7 +18,7 @@ const AS_CI = "env -u DT_USER -u DT_PASSWORD_FILE dt auth can-i read app --token
 const AFTER_ROTATION = [
   shell("fails", "grep 'reload failed' node-*.log"),
   shell("fails", "dt kv get app/db/host --tls-ca ca-1.crt"),
-  shell("run", `dt auth user token:ci --add ci; dt auth grant ci read app; ${AS_CI}`),
+  shell("run", `dt auth grant ci read app; dt auth user token:ci --add ci; ${AS_CI}`),
   // Node 3 has never restarted, and the only quorum needs a new connection to it.
   shell("run", `${RESTART}; kill -STOP "$(cat node-1.pid)"; restart 2`),
   shell("run", `${WRITE} --endpoints 127.0.0.1:7002,127.0.0.1:7003`),

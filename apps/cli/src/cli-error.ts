@@ -25,7 +25,12 @@ export type CliFault =
       readonly kind?: "namespace" | "setting";
     }
   /**
-   * The queue, job or schedule does not exist, or the job cannot be canceled.
+   * The topic has no such work queue.
+   * Remedy: Check `dt mq queue list`.
+   */
+  | { readonly code: "DT_CLI_NO_QUEUE"; readonly message: string }
+  /**
+   * The job or schedule does not exist, or the job cannot be canceled.
    * Remedy: Check `dt mq queue list`.
    */
   | { readonly code: "DT_CLI_NO_JOB"; readonly message: string }
@@ -147,6 +152,7 @@ const SHOWN = 20;
 function describe(fault: CliFault): string {
   switch (fault.code) {
     case "DT_CLI_USAGE":
+    case "DT_CLI_NO_QUEUE":
     case "DT_CLI_NO_JOB":
       return fault.message;
     case "DT_CLI_ENDPOINTS":

@@ -211,6 +211,7 @@ function exitOfCli(fault: CliFault): CliExit {
     case "DT_CLI_NO_DATA":
       return CliExit.usage;
     case "DT_CLI_NOT_FOUND":
+    case "DT_CLI_NO_QUEUE":
     case "DT_CLI_NO_JOB":
       return CliExit.notFound;
     case "DT_CLI_COMPARE_FAILED":
@@ -299,6 +300,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_MQ_TOPIC_UNKNOWN:
     "list the topics with dt mq topic list, or create it with dt mq topic create",
   DT_MQ_TOPIC_EXISTS: "inspect it with dt mq topic describe, or change it with dt mq topic alter",
+  DT_CLI_NO_QUEUE: "list the queues: dt mq queue list TOPIC",
   DT_CLI_NO_JOB: "list the queues: dt mq queue list TOPIC; stop a running job: dt mq job abort",
   DT_CLI_IS_DIRECTORY: "list it with dt kv list KEY",
   DT_CLI_COMPARE_FAILED: "read the current value, then retry: dt kv get -o json KEY",

@@ -51,12 +51,10 @@ async function run(user: string, line: string, stdin = ""): Promise<string> {
 
 it("grants, shows and revokes a user's permissions on keys", async () => {
   expect(await run("root", "auth grant dev write /app/db")).toBe("done\n");
-  const added = await dt("auth user scram:alice --add dev,ops".split(" "), {
-    cwd: directory,
-    env: { DT_ENDPOINTS: cluster.endpoints, DT_USER: "root", DT_PASSWORD_FILE: "root.password" },
-  });
-  expect(added).toMatchObject({ code: 0, stdout: "done\n" });
-  expect(added.stderr).toMatch(/^dt: warning: role ops does not exist[^\n]*\n$/u);
+  const add = "auth user scram:alice --add dev,ops";
+  expect(await run("root", add)).toMatch(/^3 dt: role ops does not exist.*--force/u);
+  expect(await run("root", "auth user")).not.toContain("alice");
+  expect(await run("root", `${add} --force`)).toBe("done\n");
   expect(await run("root", "auth user scram:alice --remove ops")).toBe("done\n");
   expect(await run("root", "auth enable")).toBe("no change\n");
   expect(await run("root", "auth role")).toBe(
@@ -169,6 +167,7 @@ it("shows and revokes a byte prefix", async () => {
 });
 
 it("gives a role to a login that does not exist only with --force", async () => {
+  await run("root", "auth grant late read later");
   for (const user of ["scram:alcie", "token:alice", "sram:alice"]) {
     expect(await run("root", `auth user ${user} --add late`)).toMatch(/^3 .*--force/u);
   }

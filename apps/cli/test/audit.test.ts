@@ -43,7 +43,7 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
   ["mq topic delete", "orders --yes", /^delete-topic orders/u],
   ["auth grant", "dev read app", /^permissions roles\/dev .*app/u],
   ["auth revoke", "dev app", /^permissions roles\/dev (?!.*app)/u],
-  ["auth user", "scram:a --add dev", /^permissions users\/.*dev/u],
+  ["auth user", "scram:a --add dev --force", /^permissions users\/.*dev/u],
   ["auth quota", "app --keys 5", /^permissions quota.*5/u],
   ["backup save", "all.backup", /^backup node 1/u],
   ["cluster drain", "1 --yes", /^drain node 1 started$/u],

@@ -48,7 +48,9 @@ it("creates a topic, and prints the messages that were sent", async () => {
 it("controls only a queue that exists, which dt mq queue set can create", async () => {
   await dt(["topic", "create", "unworked"]);
   for (const command of ["pause", "resume", "drain", "delete"]) {
-    expect((await dt(["queue", command, "unworked", "mial"])).code).toBe(CliExit.notFound);
+    const { code, stdout, stderr } = await dt(["queue", command, "unworked", "mial"]);
+    expect(code).toBe(CliExit.notFound);
+    expect(stdout + stderr).toContain(command === "delete" ? "no such queue" : "DT_CLI_NO_QUEUE");
   }
   expect((await dt(["queue", "list", "unworked"])).stdout).not.toContain("mial");
   await dt(["queue", "set", "unworked", "mail"]);

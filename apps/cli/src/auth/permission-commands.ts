@@ -73,7 +73,7 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
       splitList,
       [],
     )
-    .option("--force", "add roles although the user or token does not exist yet", false)
+    .option("--force", "add roles although the user, token or role does not exist yet", false)
     .action((user: string | undefined, options: UserOptions) =>
       userCommand(context, user, options),
     );
@@ -222,7 +222,6 @@ async function userCommand(
     await show(context, options, (permissions) => printUsers(context, options, permissions, user));
     return;
   }
-  // A role may be assigned before its first grant, so an unknown role is not an error.
   const rules = await readRules(context, options);
   if (add.length > 0 && !options.force) {
     const { lacksLogin } = await withCluster(context, options, true, (client) =>
@@ -235,6 +234,14 @@ async function userCommand(
       );
       return;
     }
+    const unknown = add.find((role) => !rules.roles.some(({ name }) => name === role));
+    if (unknown !== undefined) {
+      await notFound(
+        context,
+        `role ${unknown} does not exist, and nothing was changed; list the roles with dt auth role, create it with dt auth grant, or pass --force`,
+      );
+      return;
+    }
   }
   await change(context, options, (acl) => acl.assign(user, add, remove));
   const held = rules.users.find(({ name }) => name === user)?.roles ?? [];
@@ -242,12 +249,6 @@ async function userCommand(
     await notFound(
       context,
       `${user} did not have the role ${role}; list the users with dt auth user`,
-    );
-  }
-  for (const role of add.filter((added) => !rules.roles.some(({ name }) => name === added))) {
-    await print(
-      context.terminal.stderr,
-      `dt: warning: role ${role} does not exist, so it grants nothing; create it with dt auth grant, or list the roles with dt auth role\n`,
     );
   }
   await noteEnforcement(context, rules);

@@ -30,6 +30,6 @@ export async function checkQueue(
     const others = names.length > 0 ? `, only ${names.join(", ")}` : "";
     const advice = mustExist ? "; dt mq queue set creates a queue before its first worker" : "";
     const message = `the topic has no queue ${JSON.stringify(queue)}${others}${advice}`;
-    throw new CliError({ code: "DT_CLI_NO_JOB", message });
+    throw new CliError({ code: "DT_CLI_NO_QUEUE", message });
   }
 }
