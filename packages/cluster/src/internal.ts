@@ -9,6 +9,7 @@ export { formatAddress, parseAddress } from "./address.ts";
 export { isLoopback } from "./loopback.ts";
 export { addPlacedGroups } from "./admin/add-placed-groups.ts";
 export { checkAddresses } from "./admin/address-check.ts";
+export { undoJoining, type LateNode } from "./admin/undo-joining.ts";
 export { invalidMembers } from "./admin/admin-errors.ts";
 export { checkDrained, checkQuorums } from "./admin/drain-checks.ts";
 export { problemsOf } from "./admin/cluster-status.ts";

@@ -7,7 +7,6 @@ import {
 import { Option, type Command } from "commander";
 import { riskOfDeparture, type Risk } from "@dt/cluster/internal";
 import { positiveInteger } from "../arguments.ts";
-import type { RaftClient } from "@dt/raft";
 import type { CliContext } from "../cli-context.ts";
 import { CliError, usageError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
@@ -49,10 +48,10 @@ export function withAdmin<T>(
   context: CliContext,
   options: ConnectOptions,
   isRead: boolean,
-  use: (admin: ClusterAdmin, client: RaftClient) => Promise<T>,
+  use: (admin: ClusterAdmin) => Promise<T>,
 ): Promise<T> {
   return withCluster(context, options, isRead, (raft) =>
-    use(new ClusterAdmin(raft, adminOptions(context, options)), raft),
+    use(new ClusterAdmin(raft, adminOptions(context, options))),
   );
 }
 

@@ -2,9 +2,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
 import {
   checkAddresses,
-  connectToNode,
   formatAddress,
   invalidMembers,
+  undoJoining,
+  type LateNode,
   type TimeLimit,
 } from "@dt/cluster/internal";
 import { RaftAdmin, RaftError, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
@@ -130,9 +131,9 @@ function change(
       }
     } catch (error) {
       const isUnknown = isCallError(error) && error.mayHaveExecuted;
+      const late = await undoJoining(client, [...target.voters, ...added], membersOf(before));
       context.advice =
-        (await undoJoining(client, [...target.voters, ...added], membersOf(before))) ??
-        (isUnknown ? ADVICE_ON_UNKNOWN : null);
+        late.map(adviceOnLate).join("\n  ") || (isUnknown ? ADVICE_ON_UNKNOWN : null);
       throw error;
     }
     if (!force) {
@@ -228,51 +229,14 @@ async function show(
   await printOutput(context, options, view, () => format(view));
 }
 
-/**
- * Cleans up after a failed change, and returns the advice. It removes the observers that the change has added and that do not
- * respond, and keeps their ids usable. An observer that responds may be catching up, so it stays. Returns null if none of
- * `joining` is an observer, or if the leader is unreachable.
- */
-export async function undoJoining(
-  client: RaftClient,
-  joining: readonly Member[],
-  before: readonly { readonly nodeId: number }[],
-): Promise<string | null> {
-  const admin = new RaftAdmin(client, CONFIG_GROUP_ID);
-  const view = await admin.status({ timeoutMs: UNDO_MS }).then(describeMembers, () => null);
-  if (view === null) {
-    return null;
-  }
-  const advice: string[] = [];
-  for (const node of joining) {
-    const { nodeId } = node;
-    const row = view.members.find((each) => each.nodeId === nodeId);
-    if (row?.nextRole !== "observer") {
-      continue;
-    }
-    const isDead =
-      !before.some((each) => each.nodeId === nodeId) &&
-      (row.matchIndex ?? 0) === 0 &&
-      !(await succeeds(connectToNode(client, node, UNDO_MS)));
-    const { voters, observers } = targetNow(view);
-    const target = { voters, observers: observers.filter((each) => each.nodeId !== nodeId) };
-    const undo = { only: [nodeId], isUndo: true, timeoutMs: UNDO_MS };
-    const check = `Check that it is running at ${formatAddress(node)} with cluster.join.`;
-    advice.push(
-      isDead && (await succeeds(admin.changeMembers(target, undo)))
-        ? `node ${nodeId} does not respond, and was not added. ${check}\n  Then rerun the command`
-        : `node ${nodeId} has not caught up and remains a non-voting observer. ${check}\n` +
-            `  Then rerun the command to resume, or remove the node: dt cluster remove ${nodeId}`,
-    );
-  }
-  return advice.join("\n  ") || null;
-}
-
-function succeeds(work: Promise<unknown>): Promise<boolean> {
-  return work.then(
-    () => true,
-    () => false,
-  );
+/** Returns the hint for a node that did not catch up in time. */
+export function adviceOnLate({ node, isUndone }: LateNode): string {
+  const { nodeId } = node;
+  const check = `Check that it is running at ${formatAddress(node)} with cluster.join.`;
+  return isUndone
+    ? `node ${nodeId} does not respond, and was not added. ${check}\n  Then rerun the command`
+    : `node ${nodeId} has not caught up and remains a non-voting observer. ${check}\n` +
+        `  Then rerun the command to resume, or remove the node: dt cluster remove ${nodeId}`;
 }
 
 /** Fetches the members after a successful change. If that fails, prints a warning and returns null. */
@@ -324,9 +288,6 @@ const ADVICE_ON_UNKNOWN =
 const STATUS_TIMEOUT_MS = 500;
 
 const PAUSE_MS = 100;
-
-/** The time for each step of an undo, which follows the command's timeout. */
-const UNDO_MS = 3000;
 
 const HEAD = ["node", "address", "role", "log", "leader"];
 

@@ -18,7 +18,7 @@ import {
 } from "./admin.ts";
 import { withCluster } from "../client/connect.ts";
 import { parseMember, parseNodeId, positiveInteger } from "../arguments.ts";
-import { undoJoining } from "./members-command.ts";
+import { adviceOnLate } from "./members-command.ts";
 import { describeDomains, warnOfPlacement } from "./zone-report.ts";
 
 interface DrainOptions extends ConfirmOptions {
@@ -81,14 +81,20 @@ async function replaceNode(
   successor: Member,
   options: ConfirmOptions,
 ): Promise<void> {
-  const clusterStatus = await withAdmin(context, options, false, async (admin, client) => {
+  const clusterStatus = await withAdmin(context, options, false, async (admin) => {
     await warnOfDeparture(context, admin, nodeId, successor.nodeId, options.yes);
-    const { nodes } = await admin.status();
     try {
       await admin.replaceNode(nodeId, successor);
     } catch (error) {
       if (nameCall(error).code === "DT_RAFT_MEMBERS_BEHIND") {
-        context.advice = await undoJoining(client, [successor], nodes);
+        context.advice = await admin.status().then(
+          ({ nodes }) =>
+            adviceOnLate({
+              node: successor,
+              isUndone: !nodes.some((each) => each.nodeId === successor.nodeId),
+            }),
+          () => null,
+        );
       }
       throw error;
     }

@@ -68,7 +68,7 @@ export async function joinCluster(
         if (record.next === "vote") {
           // An interrupted attempt can leave an observer, which `takePlaces` does not treat as new.
           await admin.freeAddress(node);
-          await admin.addNode(node);
+          await admin.addSelf(node);
           await records.update(nodeId, { ...record, next: "replicas" });
         }
         await admin.takePlaces(node, record.replaces);
