@@ -1,3 +1,5 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { connect } from "@dt/kv";
 import { MemoryLog, RaftServer, type RaftServerDeps } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
@@ -48,6 +50,17 @@ test.for(LOGGERS)("a failed group is printed with %s", async ([, deps, isPrinted
     await expect(group.write(Buffer.from("x"))).rejects.toThrow("DT_RAFT_APPLY_FAILED");
   });
   expect(printed.includes("a bug in the application")).toBe(isPrinted);
+});
+
+test("the default logger survives a closed pipe", async () => {
+  const program = `
+    import { DEFAULT_LOGGER } from "@dt/rpc/internal";
+    process.stdin.resume().on("end", () => DEFAULT_LOGGER.error({}, "failed"));`;
+  const child = spawn(process.execPath, ["--input-type=module", "--eval", program], {
+    cwd: import.meta.dirname,
+  });
+  child.stderr.destroy().once("close", () => child.stdin.end());
+  expect(await once(child, "exit")).toEqual([0, null]);
 });
 
 test("a healthy cluster prints nothing while it starts, serves and stops", async () => {

@@ -171,6 +171,16 @@ test.for([
   },
 );
 
+test("a slow call that other writes have overlapped continues after a transfer", async () => {
+  const { stock, steps, transfer, machines } = await start();
+  steps.beforeWrite = async () => {
+    await stock.add(1);
+    await transfer();
+  };
+  expect(await stock.add(5)).toBe(6);
+  await expect.poll(() => machines[2]!.state.get("a")).toBe(6);
+});
+
 test("the next leader does not retry a call whose write has left its context", async () => {
   const { stock, steps, transfer, groups, servers } = await start();
   await until(() => groups[0]!.appliedLevel >= CHECKED_RETRIES_LEVEL);

@@ -1,3 +1,4 @@
+import { Console } from "node:console";
 import { inspect } from "node:util";
 import { ignore } from "@dt/codec/internal";
 
@@ -12,7 +13,8 @@ export interface Logger {
 export const SILENT_LOGGER: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
 function print(facts: object, message: string): void {
-  process.stderr.write(`dt: ${message} ${inspect(facts, { depth: 4 })}\n`);
+  // Unlike the stream itself, a console does not end the process if the pipe is closed.
+  new Console(process.stderr).error("dt: %s %s", message, inspect(facts, { depth: 4 }));
 }
 
 /** Writes warnings and errors to standard error, so that a failure is never silent. */

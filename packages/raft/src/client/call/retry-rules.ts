@@ -51,6 +51,11 @@ export function isLoginRejection({ remoteCode }: RpcError): boolean {
   return remoteCode === "DT_RPC_UNAUTHENTICATED" || remoteCode === "DT_RPC_LOGIN_LIMIT";
 }
 
+/** Whether the node has rejected an attempt of a session call, because it cannot tell what became of an earlier one. */
+export function isUnsafeRetry({ remoteCode }: RpcError): boolean {
+  return remoteCode === "DT_RAFT_RETRY_UNSAFE";
+}
+
 /** Whether the attempt timed out. */
 export function isLate(error: RpcError): boolean {
   return error.code === "DT_RPC_TIMEOUT" || error.status === Status.timeout;

@@ -5,6 +5,7 @@ import type { SessionCall, SessionKey } from "../../transport/handlers/session-c
 import { RaftError } from "../../errors.ts";
 import { GroupSessions, type SessionSlot } from "./group-sessions.ts";
 import type { CallOptions } from "../call/call-options.ts";
+import { isUnsafeRetry } from "../call/retry-rules.ts";
 
 const SESSION_EXPIRED_CODE = "DT_RAFT_SESSION_EXPIRED";
 
@@ -41,8 +42,8 @@ export class SessionCalls {
   }
 
   /**
-   * Retries in a new session if the current one has expired. If an earlier attempt may have
-   * executed in the expired session, fails with DT_RAFT_OUTCOME_UNKNOWN instead.
+   * Retries in a new session if the current one has expired, and under a new sequence number if the call has only a mark. If an earlier
+   * attempt may have executed, fails with DT_RAFT_OUTCOME_UNKNOWN instead.
    */
   async call<T>(
     command: number,
@@ -66,7 +67,7 @@ export class SessionCalls {
           options.signal,
         ));
       const timeoutMs = Math.max(1, deadlineMs - performance.now());
-      const toError = (error: RpcError): Error => asExpired(error, argument, options);
+      const toError = (error: RpcError): Error => asNotExecuted(error, argument, options);
       try {
         return await this.#port.call(groupId, { id, command, encode, argument }, decode, {
           ...options,
@@ -76,10 +77,12 @@ export class SessionCalls {
           describe: options.describe === undefined ? undefined : () => name(argument, options),
         });
       } catch (error) {
-        if (!(error instanceof SessionExpired) || performance.now() >= deadlineMs) {
-          throw error instanceof SessionExpired ? error.rejection : error;
+        if (!(error instanceof NotExecuted) || performance.now() >= deadlineMs) {
+          throw error instanceof NotExecuted ? error.rejection : error;
         }
-        sessions.forget(id);
+        if (error.isExpired) {
+          sessions.forget(id);
+        }
       } finally {
         session.end(id);
       }
@@ -158,13 +161,15 @@ function releaseSlot(slot: SessionSlot | RaftError): void {
   }
 }
 
-/** The session has expired, and no attempt can have executed in it. */
-class SessionExpired extends Error {
-  override readonly name = "SessionExpired" as const;
+/** No attempt can have executed, but the call needs a new session or sequence number. */
+class NotExecuted extends Error {
+  override readonly name = "NotExecuted" as const;
   readonly rejection: Error;
+  readonly isExpired: boolean;
 
-  constructor(rejection: Error) {
-    super("the session has expired");
+  constructor(rejection: Error, isExpired: boolean) {
+    super("the session call was not executed");
+    this.isExpired = isExpired;
     this.rejection = rejection;
   }
 }
@@ -173,7 +178,8 @@ function name(argument: unknown, { describe }: CallOptions): string {
   return describe?.(argument) ?? "";
 }
 
-function asExpired(error: RpcError, argument: unknown, options: CallOptions): Error {
+function asNotExecuted(error: RpcError, argument: unknown, options: CallOptions): Error {
   const rejection = options.toError?.(error, argument) ?? error;
-  return error.remoteCode === SESSION_EXPIRED_CODE ? new SessionExpired(rejection) : rejection;
+  const isExpired = error.remoteCode === SESSION_EXPIRED_CODE;
+  return isExpired || isUnsafeRetry(error) ? new NotExecuted(rejection, isExpired) : rejection;
 }

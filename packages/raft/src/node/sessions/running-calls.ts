@@ -124,6 +124,8 @@ export class RunningCalls {
   #isRetry(call: SessionCall): boolean {
     call.isRetry ||=
       this.#table.resultOf(call.id) !== null ||
+      // Another attempt has ended the call meanwhile, and its result is discarded.
+      this.#table.isAnswered(call.id) ||
       (call.markIndex === 0 && this.#table.isMarked(call.id));
     return call.isRetry;
   }

@@ -6,7 +6,7 @@ import {
   overlapsSharedWrite,
   PROMISE_FAILURES,
 } from "../../node/promises/handler-writes.ts";
-import { isSessionCall } from "../../node/sessions/session-call.ts";
+import { isSessionCall, mayBeInOtherWrite } from "../../node/sessions/session-call.ts";
 import { asServiceError } from "../handlers/request-failure.ts";
 
 const FIRST_APPLICATION_COMMAND = 256;
@@ -35,7 +35,7 @@ function responseTo(thrown: unknown, request: IncomingRequest): ServiceError | n
   // A queue may have run the failed operation outside its handler.
   const writes = currentWrites().request === request ? currentWrites() : failure.writes;
   const isShared = overlapsSharedWrite(group, writes);
-  if (writes.count === 0 && isShared && isSessionCall()) {
+  if (writes.count === 0 && ((isShared && isSessionCall()) || mayBeInOtherWrite())) {
     // That write is outside the call's session, so the client must not retry.
     return new ServiceError(Status.internal, "DT_RAFT_OUTCOME_UNKNOWN", error.message);
   }
