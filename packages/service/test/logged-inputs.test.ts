@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { ClusterAdmin, restoreBackup, saveBackup } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
-import { until } from "@dt/test-kit";
+import { QUICK, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
@@ -20,7 +20,7 @@ import { encodeJson, EntryKind } from "../src/replica/entries.ts";
 import { InputLog } from "../src/replica/input-log.ts";
 import { InputWriter } from "../src/shard/input-writer.ts";
 import { ShardContext } from "../src/shard/shard-context.ts";
-import { Cluster, LEVEL_6, loggingInputs } from "./cluster.kit.ts";
+import { Cluster, LEVEL_6, loggingInputs, TIMEOUT } from "./cluster.kit.ts";
 import { addSame, addUnique, addWithToken, COLUMN, notes, TABLE } from "./notes.kit.ts";
 import { openReplica } from "./replica.kit.ts";
 
@@ -439,6 +439,25 @@ describe("logged inputs of state in memory", () => {
     await cluster.replace(3, 4, Service);
     await cluster.lead(4);
     expect(await client.add()).toBe(2);
+  });
+
+  test("switches to changes only once a snapshot can hold the state", async () => {
+    const Service = defineService({
+      name: "odd",
+      state: () => ({ value: null as unknown }),
+      methods: ({ write }) => ({
+        set: write(z.boolean(), (state, isPlain) => void (state.value = isPlain || new Error())),
+      }),
+    });
+    const cluster = await Cluster.start(Service, 1, LEVEL_6);
+    const client = await cluster.connect(Service);
+    await client.set(false);
+    await cluster.run(1, Service, { group: QUICK });
+    await until("level 7", () => cluster.group(1)?.appliedLevel === 7);
+    await cluster.run(1, Service, { group: QUICK });
+    await client.set(true);
+    await cluster.nodes.get(1)?.ready({ ...TIMEOUT, upgraded: true });
+    await expect(client.set(false)).rejects.toMatchObject({ code: "DT_SERVICE_VALUE" });
   });
 
   test("that differs from the majority neither leads nor serves, also after a restart, and the status names it", async () => {

@@ -112,23 +112,26 @@ test("a state that a command of level 6 has made unsavable stays readable, and w
   expect(await machine.read((urls) => urls.map(({ host }) => host))).toEqual(["example.com"]);
 });
 
-test("a write that its handler does not await is applied once", async () => {
-  const machine = list();
-  const { servers, members } = await start([machine]);
-  const Items = jsonService("Items", { add: unary<number, void>() });
-  const writes: Promise<unknown>[] = [];
-  addService(servers[0]!.commands(1), Items, {
-    add(count) {
-      if (writes.push(machine.write(count)) === 1) {
-        throw asServiceError(new RaftError({ code: "DT_RAFT_LEADERSHIP_LOST", term: 1 }));
-      }
-    },
-  });
-  const client = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
-  onTestFinished(() => client.close());
-  await createGroupClient(Items, client, { groupId: 1, session: true }).add(1);
-  expect(await Promise.all(writes)).toEqual([1, 1]);
-});
+test.for([6, 7])(
+  "at level %i, a write that its handler does not await is applied once",
+  async (maxLevel) => {
+    const machine = list();
+    const { servers, members } = await start([machine], { maxLevel });
+    const Items = jsonService("Items", { add: unary<number, void>() });
+    const writes: Promise<unknown>[] = [];
+    addService(servers[0]!.commands(1), Items, {
+      add(count) {
+        if (writes.push(machine.write(count)) === 1) {
+          throw asServiceError(new RaftError({ code: "DT_RAFT_LEADERSHIP_LOST", term: 1 }));
+        }
+      },
+    });
+    const client = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+    onTestFinished(() => client.close());
+    await createGroupClient(Items, client, { groupId: 1, session: true }).add(1);
+    expect(await Promise.all(writes)).toEqual([1, 1]);
+  },
+);
 
 test("the simulation rejects a command that stores a class", async () => {
   await expect(

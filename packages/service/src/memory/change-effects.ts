@@ -1,6 +1,6 @@
 // Hot path: per write. Bench: apps/bench service.
 import { crc32 } from "@dt/codec";
-import type { ChangeBatch } from "@dt/raft/internal";
+import { type ChangeBatch, StateCheck } from "@dt/raft/internal";
 import { encodeResult } from "../definition/values.ts";
 import { isMigration } from "../replica/capabilities.ts";
 import type { Prepared, Work } from "../replica/effect-log.ts";
@@ -26,6 +26,11 @@ export class ChangeEffects {
   /** The log has no state yet. Any upgrade logs it. */
   get needsWholeEntry(): boolean {
     return this.#progress.head === "";
+  }
+
+  /** False if a logged input has stored what a snapshot cannot hold. The first entry would then fail, and with it every write. */
+  canStart(): boolean {
+    return new StateCheck(this.#backend.state).step(Infinity) === null;
   }
 
   /** See `EffectLog.prepare`. */

@@ -106,6 +106,7 @@ function randomWrite(seed: number) {
       () => hold(pick([...map.keys()])),
       () => hold(pick([...map.values()])),
       () => hold(map.delete(pick([...map.keys()]))),
+      () => hold(map.delete(map.keys().next().value)),
       () => hold(map.size + set.size + list.length),
       () => below(5) === 0 && pick([map, set]).clear(),
       () => map.forEach((value, each) => below(3) === 0 && (map.delete(each), hold(value))),
@@ -212,6 +213,25 @@ test("the entry of a small write does not grow with the state", () => {
     return prepare(log, write)[0]!.length - 2 * String(count).length;
   };
   expect(sizeWith(10_000)).toBeLessThan(sizeWith(10) + 5);
+});
+
+test("a loop that evicts the oldest keys reads each key once", () => {
+  let reads = 0;
+  const cache = new Map(Array.from({ length: 1000 }, (_, key) => [key, 0]));
+  const keys = cache.keys.bind(cache);
+  const counted = function* () {
+    for (const key of keys()) {
+      reads++;
+      yield key;
+    }
+  };
+  const log = logOf(Object.defineProperty(cache, "keys", { value: counted, configurable: true }));
+  commit(log, (map) => {
+    while (map.size > 1) {
+      map.delete(map.keys().next().value!);
+    }
+  });
+  expect([cache.size, reads < 1100]).toEqual([1, true]);
 });
 
 class Bucket {}

@@ -136,7 +136,7 @@ export class ChangeLog<State extends object, Note> {
 
   /** Returns the state with its defaults. That may be a shallow copy. */
   withDefaults(): State {
-    const missing = this.#missingDefaults();
+    const missing = this.missingDefaults();
     return missing.length === 0 ? this.#state : { ...this.#state, ...Object.fromEntries(missing) };
   }
 
@@ -209,14 +209,14 @@ export class ChangeLog<State extends object, Note> {
   #draft(): Draft {
     const draft = new Draft(this.#state, new Journal());
     if (this.#defaults.length > 0) {
-      for (const [name, value] of this.#missingDefaults()) {
+      for (const [name, value] of this.missingDefaults()) {
         draft.journal.set(this.#state, draft.root.kind, name, value);
       }
     }
     return draft;
   }
 
-  #missingDefaults(): (readonly [name: string, value: unknown])[] {
+  missingDefaults(): (readonly [name: string, value: unknown])[] {
     return this.#defaults.filter(([name]) => !Object.hasOwn(this.#state, name));
   }
 }

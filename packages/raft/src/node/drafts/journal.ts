@@ -13,6 +13,18 @@ interface Overlay {
   /** In the order of insertion. An item counts only while `keys` has it. */
   readonly added: Added[];
   growth: number;
+  deletedCount: number;
+  /** Null until the keys are iterated after a deletion. */
+  listing: Listing | null;
+}
+
+/** Lets an iteration start after the leading keys that are gone. A loop that deletes the first key would otherwise take quadratic time. */
+interface Listing {
+  /** The collection's own keys, as far as an iteration has read them from `rest`. */
+  readonly seen: unknown[];
+  readonly rest: Iterator<unknown>;
+  firstSeen: number;
+  firstAdded: number;
 }
 
 /**
@@ -48,15 +60,30 @@ export class Journal extends Access {
   }
 
   override *keys(target: object, kind: Kind): IterableIterator<unknown> {
-    for (const key of DIRECT.keys(target, kind)) {
-      if (this.#overlayOf(target)?.keys.has(key) !== true) {
-        yield key;
+    let overlay = this.#overlayOf(target);
+    let listing = null;
+    if (overlay === undefined || overlay.deletedCount === 0) {
+      for (const key of DIRECT.keys(target, kind)) {
+        if ((overlay ??= this.#overlayOf(target))?.keys.has(key) !== true) {
+          yield key;
+        }
       }
+      overlay ??= this.#overlayOf(target);
+    } else {
+      listing = overlay.listing ??= {
+        seen: [],
+        rest: DIRECT.keys(target, kind),
+        firstSeen: 0,
+        firstAdded: 0,
+      };
+      yield* remainingKeys(overlay, listing);
     }
-    const overlay = this.#overlayOf(target);
-    for (const added of overlay?.added ?? []) {
-      if (overlay?.keys.get(added.key) === added) {
+    for (let at = listing?.firstAdded ?? 0; overlay && at < overlay.added.length; at++) {
+      const added = overlay.added[at] as Added;
+      if (overlay.keys.get(added.key) === added) {
         yield added.key;
+      } else if (at === listing?.firstAdded) {
+        listing.firstAdded++;
       }
     }
   }
@@ -164,18 +191,25 @@ export class Journal extends Access {
       keys: new Map(),
       added: [],
       growth: 0,
+      deletedCount: 0,
+      listing: null,
     };
     const before = overlay.keys.get(key);
     const growth = added === null ? -1 : 1;
     this.#overlays.set(target, overlay);
     overlay.keys.set(key, added);
     overlay.growth += growth;
-    if (added !== null) {
+    if (added === null) {
+      overlay.deletedCount++;
+    } else {
       overlay.added.push(added);
     }
     this.#undo.push(() => {
       overlay.growth -= growth;
-      if (added !== null) {
+      overlay.listing = null;
+      if (added === null) {
+        overlay.deletedCount--;
+      } else {
         overlay.added.pop();
       }
       if (before === undefined) {
@@ -184,5 +218,24 @@ export class Journal extends Access {
         overlay.keys.set(key, before);
       }
     });
+  }
+}
+
+/** The collection's own keys that the overlay does not hide. */
+function* remainingKeys(overlay: Overlay, listing: Listing): Generator {
+  const { seen, rest } = listing;
+  for (let at = listing.firstSeen; ; at++) {
+    if (at === seen.length) {
+      const next = rest.next();
+      if (next.done === true) {
+        return;
+      }
+      seen.push(next.value);
+    }
+    if (!overlay.keys.has(seen[at])) {
+      yield seen[at];
+    } else if (at === listing.firstSeen) {
+      listing.firstSeen++;
+    }
   }
 }

@@ -35,7 +35,8 @@ export interface Effects {
 
 /** What differs between the kinds of state. `E` is their own type of error. */
 export interface EffectSource<Job, E> {
-  readonly effectsType: number;
+  /** The `bizType` of entries with effects; null while the log cannot have any. */
+  readonly effectsType: number | null;
   readonly partType: number;
   /** A job that must be applied before any other, or null. If it fails, it calls `fail`. */
   firstJob(fail: (error: RaftError | E) => void): Job | null;
@@ -204,9 +205,11 @@ export class EffectQueue<Job extends EffectJob<R, E>, R, E = never> {
         job.fail(this.#retry());
         continue;
       }
-      each.effects = scope.runInAsyncScope(isRetry)
-        ? { bizType: this.#source.effectsType, seed: "", payload: NO_EFFECTS }
-        : run(job);
+      const bizType = this.#source.effectsType;
+      each.effects =
+        scope.runInAsyncScope(isRetry) && bizType !== null
+          ? { bizType, seed: "", payload: NO_EFFECTS }
+          : run(job);
       if (each.effects !== null) {
         batch.jobs.push(each);
         bytes += each.effects.payload.length;

@@ -1,6 +1,6 @@
 // Hot path: per write. Bench: apps/bench service.
 import { crc32 } from "node:zlib";
-import { decodeJson, encodeJson } from "@dt/codec/internal";
+import { decodeJson, encodeJson, messageOf } from "@dt/codec/internal";
 import { RaftError } from "../../errors.ts";
 import type { ChangeBatch } from "../../node/drafts/change-log.ts";
 import {
@@ -12,10 +12,10 @@ import {
 import { snapshotPauseOf } from "../../node/objects/object-snapshot.ts";
 import type { RaftGroup } from "../../node/raft-group.ts";
 import type { Proposal } from "../../node/state-machine.ts";
-import { EntryKind, type Note, type ObjectReplica } from "./object-replica.ts";
+import { BrokenRule, EntryKind, type Note, type ObjectReplica } from "./object-replica.ts";
 import { commandFailed, type Outcome, outcomeOfThrown, withCause } from "./outcome.ts";
 
-/** A command, or the entry with the whole state if `command` is null. */
+/** A command, or the entry with the whole state or its new fields if `command` is null. */
 class Job implements EffectJob<Outcome, never> {
   readonly command: Buffer | null;
   readonly proposal: Proposal<Outcome>;
@@ -44,7 +44,6 @@ class Job implements EffectJob<Outcome, never> {
 
 /** Runs the commands of `createStateMachine` on the leader, and proposes their changes. */
 export class CommandWriter<State extends object> implements EffectSource<Job, never> {
-  readonly effectsType: number = EntryKind.changes;
   readonly partType: number = EntryKind.part;
   readonly #group: RaftGroup<Outcome>;
   readonly #replica: ObjectReplica<State>;
@@ -55,6 +54,10 @@ export class CommandWriter<State extends object> implements EffectSource<Job, ne
     this.#group = group;
     this.#replica = replica;
     this.#queue = new EffectQueue<Job, Outcome>(group, this);
+  }
+
+  get effectsType(): number | null {
+    return this.#replica.logsChanges ? EntryKind.changes : null;
   }
 
   propose(bizType: number, command: Buffer, proposal: Proposal<Outcome>): void {
@@ -69,13 +72,14 @@ export class CommandWriter<State extends object> implements EffectSource<Job, ne
 
   firstJob(fail: (error: RaftError) => void): Job | null {
     const replica = this.#replica;
-    return replica.logsChanges && replica.needsWholeEntry
+    return replica.logsChanges && replica.needsFields
       ? new Job(null, { succeed() {}, fail })
       : null;
   }
 
   pauseMs({ isAlone }: Job): number {
-    return isAlone ? snapshotPauseOf(this.#replica.log.state) : 0;
+    const { head, state } = this.#replica.log;
+    return isAlone && head === "" ? snapshotPauseOf(state) : 0;
   }
 
   prepare(_: Job, fill: (run: (job: Job) => Effects | null) => void): void {
@@ -87,6 +91,25 @@ export class CommandWriter<State extends object> implements EffectSource<Job, ne
     return commandFailed(cause, false);
   }
 
+  #fieldsEntry(batch: ChangeBatch<State, Note>, seed: string): Buffer {
+    const { log } = this.#replica;
+    const note = { fields: this.#replica.allFields() };
+    if (log.head !== "") {
+      const added = Object.fromEntries(log.missingDefaults());
+      batch.run((state) => void Object.assign(state, added), encodeResult);
+      return batch.entry(seed, note);
+    }
+    try {
+      return batch.wholeEntry(seed, note, log.withDefaults());
+    } catch (cause) {
+      // No snapshot has succeeded since a command stored that value, so the log still has the command.
+      const remedy = "change apply to store plain data there, and restart all nodes";
+      throw new BrokenRule(`${messageOf(cause)}; an earlier command has stored it, so ${remedy}`, {
+        cause,
+      });
+    }
+  }
+
   #run(job: Job, batch: ChangeBatch<State, Note>, timestampMs: number): Effects | null {
     const group = this.#group;
     const replica = this.#replica;
@@ -94,9 +117,7 @@ export class CommandWriter<State extends object> implements EffectSource<Job, ne
     // One process leads in a term, so no other entry has this seed.
     const seed = `${group.term}.${++this.#seeds}`;
     if (command === null) {
-      const note = { fields: replica.allFields() };
-      const payload = batch.wholeEntry(seed, note, replica.log.withDefaults());
-      return { bizType: EntryKind.changes, seed, payload };
+      return { bizType: EntryKind.changes, seed, payload: this.#fieldsEntry(batch, seed) };
     }
     if ((proposal.onlyInTerm ?? group.term) !== group.term) {
       job.fail(new RaftError({ code: "DT_RAFT_NOT_LEADER", leader: group.leader() }));

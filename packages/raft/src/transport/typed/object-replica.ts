@@ -16,7 +16,7 @@ import { comparedPart, DECLINED, type Outcome, outcomeOfThrown } from "./outcome
 /** The `bizType` of an entry. */
 export const EntryKind = { command: 0, changes: 1, part: 2 } as const;
 
-/** The outcome of a command, or the fields of a whole state. */
+/** The outcome of a command, or the top-level fields that the state has from this entry on. */
 export type Note = readonly [commandCrc: number, text: string] | { readonly fields: string[] };
 
 type Apply<State> = (
@@ -80,7 +80,7 @@ export class ObjectReplica<State extends object> {
   }
 
   /** The log has no state yet, or one without the fields that this version adds. */
-  get needsWholeEntry(): boolean {
+  get needsFields(): boolean {
     return this.log.head === "" || this.#lacksFields;
   }
 
@@ -103,7 +103,7 @@ export class ObjectReplica<State extends object> {
       return DECLINED;
     }
     if ("fields" in note) {
-      // The leader's state has replaced any difference.
+      // The first such entry has the leader's state, which replaces any difference.
       this.#checksum = 0;
       this.#setFields(note.fields);
       return NO_OUTCOME;
