@@ -201,7 +201,7 @@ export type ServerFault =
   | { readonly code: "DT_SERVER_BACKUP_FILE"; readonly file: string; readonly reason: string }
   /**
    * The state of some `groups` cannot be saved. No file was written.
-   * Remedy: Pass their `kinds` or more data directories, or exclude them with `without`.
+   * Remedy: Pass their `kinds` or more data directories, accept missing writes with `allowIncomplete`, or exclude them with `without`.
    */
   | {
       readonly code: "DT_SERVER_BACKUP_INCOMPLETE";

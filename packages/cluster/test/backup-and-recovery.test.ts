@@ -155,9 +155,9 @@ test("a backup fails if it cannot read a store, unless the group is excluded", a
   );
   const [first = ""] = dataDirs;
   copyFileSync(storeFile(first, COMPACTED), storeFile(first, UNSYNCED));
-  await expect(saveBackup(file, { dataDirs: [first], kinds })).rejects.toThrow(
-    /^DT_SERVER_BACKUP_INCOMPLETE: group 4: .*DT_RAFT_STORE_FAILED/u,
-  );
+  await expect(
+    saveBackup(file, { dataDirs: [first], kinds, allowIncomplete: true }),
+  ).rejects.toThrow(/^DT_SERVER_BACKUP_INCOMPLETE: group 4: .*DT_RAFT_STORE_FAILED/u);
   expect([file, `${file}.part`].filter((path) => existsSync(path))).toEqual([]);
 
   const { leftOut } = await saveBackup(file, { dataDirs, kinds: { sqlite }, without: [COMPACTED] });

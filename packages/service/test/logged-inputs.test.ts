@@ -266,7 +266,7 @@ describe("logged inputs of state in memory", () => {
     await cluster.stopAll();
     const file = join(scratchDirectory(), "backup");
     const kinds = { wallet: serviceKind(withFee(5)) };
-    await saveBackup(file, { dataDirs: [cluster.dataDir(3)], kinds });
+    await saveBackup(file, { dataDirs: [cluster.dataDir(3)], kinds, allowIncomplete: true });
     const [port = 0] = await freePorts(1);
     const restored = new Cluster([port], {});
     const members = [{ nodeId: 1, host: "127.0.0.1", port }];

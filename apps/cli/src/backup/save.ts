@@ -74,7 +74,7 @@ async function save(
   if (options.data.length > 0) {
     const paths = options.data.map((name) => findDataDirectory(context.terminal.cwd, name));
     return writeBackup(path, options, (writer) =>
-      saveStopped(writer, paths, { ...options, offlineStore }, !options.allowIncomplete),
+      saveStopped(writer, paths, { ...options, offlineStore }),
     );
   }
   // The client stays open until the file is complete. A second one could not read a password from a pipe.

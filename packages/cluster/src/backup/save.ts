@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
-import { ANY, type OptionRules } from "@dt/codec/internal";
+import { ANY, FLAG, type OptionRules } from "@dt/codec/internal";
 import { RaftClient } from "@dt/raft";
 import { LevelFault } from "@dt/raft/internal";
 import { nodeFileSystem } from "@dt/raft-log-file";
@@ -25,6 +25,7 @@ const SAVE_RULES: OptionRules<SaveOptions> = {
   rpc: ANY,
   timeoutMs: ANY,
   dataDirs: ANY,
+  allowIncomplete: FLAG,
   progress: ANY,
   displayName: ANY,
   queue: ANY,
@@ -49,6 +50,8 @@ export interface SaveOptions extends BackupOptions, WantedGroups {
   readonly timeoutMs?: number | undefined;
   /** The data directories of stopped nodes. A majority of each group's replicas has all its acknowledged writes. */
   readonly dataDirs?: readonly string[] | undefined;
+  /** With `dataDirs`, also saves groups that may lack acknowledged writes, and lists them in `warnings`. Default: false. */
+  readonly allowIncomplete?: boolean | undefined;
 }
 
 /** The result of `saveBackup`. `node`, `index` and `bytes` describe the snapshot of the config group. */
@@ -70,8 +73,8 @@ export interface SavedBackup extends Omissions {
  * excludes such a group. Also rejects with DT_SERVER_BACKUP_FILE, DT_SERVER_ARGUMENT, DT_LOG_IN_USE,
  * DT_MQ_TOPIC_UNKNOWN and the errors of calls.
  *
- * The result lists the excluded groups in `leftOut`, and the groups that were saved from a minority of
- * their replicas in `warnings`.
+ * A group of which only a minority of replicas was read also fails, unless `allowIncomplete` is set. The result lists
+ * such groups in `warnings`, and the excluded groups in `leftOut`.
  *
  * dt reads the store of each kind in `kinds`, commits nothing to it, and then calls `onReplicaClosed`. Kinds
  * without a store are optional: with a synchronous state machine that takes snapshots, the backup holds one

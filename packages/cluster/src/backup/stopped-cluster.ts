@@ -38,16 +38,19 @@ interface Candidate {
   readonly backup: ReplicaBackup;
 }
 
+interface StoppedOptions extends WantedGroups {
+  readonly allowIncomplete?: boolean | undefined;
+}
+
 /**
  * Saves each selected group from the directory with the most up-to-date log, without modifying any
  * directory. Rejects with DT_LOG_IN_USE if a node is running, DT_SERVER_ARGUMENT if the directories do
- * not belong together, or DT_MQ_TOPIC_UNKNOWN. With `failsOnLoss`, a group that may lack acknowledged writes counts as failed.
+ * not belong together, or DT_MQ_TOPIC_UNKNOWN. Without `allowIncomplete`, a group that may lack acknowledged writes counts as failed.
  */
 export async function saveStopped(
   writer: BackupWriter,
   paths: readonly string[],
-  wanted: WantedGroups,
-  failsOnLoss: boolean = false,
+  wanted: StoppedOptions,
 ): Promise<SavedCluster> {
   const views: ReadOnlyView[] = [];
   const nodes: StoppedNode[] = [];
@@ -58,7 +61,7 @@ export async function saveStopped(
       nodes.forEach((other) => checkSameCluster(other.data, view.data));
       nodes.push({ data: view.data, groupIds: new Set(await view.data.groups()) });
     }
-    return await new StoppedCluster(writer, nodes, wanted, failsOnLoss).save();
+    return await new StoppedCluster(writer, nodes, wanted).save();
   } finally {
     await Promise.all(views.map((view) => view.close()));
   }
@@ -82,19 +85,12 @@ function checkSameCluster(one: DataDirectory, other: DataDirectory): void {
 class StoppedCluster {
   readonly #writer: BackupWriter;
   readonly #nodes: readonly StoppedNode[];
-  readonly #wanted: WantedGroups;
-  readonly #failsOnLoss: boolean;
+  readonly #wanted: StoppedOptions;
   readonly #warnings: GroupWarning[] = [];
   /** The groups whose latest state is missing, although a replica may have it. */
   readonly #failed = new Set<number>();
 
-  constructor(
-    writer: BackupWriter,
-    nodes: readonly StoppedNode[],
-    wanted: WantedGroups,
-    failsOnLoss: boolean,
-  ) {
-    this.#failsOnLoss = failsOnLoss;
+  constructor(writer: BackupWriter, nodes: readonly StoppedNode[], wanted: StoppedOptions) {
     this.#writer = writer;
     this.#nodes = nodes;
     this.#wanted = wanted;
@@ -205,7 +201,10 @@ class StoppedCluster {
         if (warning !== undefined) {
           this.#warnings.push({ groupId, message: warning });
         }
-        if (backup.hasGap === true || (this.#failsOnLoss && warning !== undefined)) {
+        if (
+          backup.hasGap === true ||
+          (warning !== undefined && this.#wanted.allowIncomplete !== true)
+        ) {
           this.#failed.add(groupId);
         }
         return written;
