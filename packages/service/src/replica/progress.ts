@@ -129,7 +129,7 @@ export class Progress {
   diverged(what: string, remedy: string, cause?: unknown): MethodError {
     const message =
       `this replica of ${this.#service.name} differs from the leader: ${what}. ${remedy}. ` +
-      "If most replicas have stopped, restore a backup from the data directory of one that has not. " +
+      "If most replicas have stopped, restore a backup from the data directory of one that has not, saved with allowIncomplete. " +
       "If all have stopped, stop the nodes, pass their data directories to saveBackup, and start all of them once with the last resort. " +
       "The last resort for a stopped replica is ignoreDivergence: true in defineService, which can lose acknowledged writes";
     return new MethodError(DIVERGED, message, { cause, mayHaveExecuted: true });

@@ -11,8 +11,6 @@ import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-c
 /** Minimum interval between probes of one node. */
 const PAUSE_MS = 500;
 const PROBE_MS = 2000;
-/** Interval between queries of a cluster's only node. */
-const SOLE_NODE_MS = 500;
 
 /**
  * Tracks all nodes of the cluster, so that a client outlives its endpoints before it knows the members of a group. The nodes
@@ -32,7 +30,6 @@ export class ClusterNodes {
   readonly #wanted = new Set<number>();
   /** The addresses that are being probed, or were a moment ago. */
   readonly #probed = new Set<string>();
-  #isQueryDue = false;
 
   /** `ask` queries a node's status and passes it to `note`. It never rejects. */
   constructor(links: Links, ask: (link: Link) => Promise<unknown>) {
@@ -46,20 +43,6 @@ export class ClusterNodes {
       this.#hasUniqueIds = known.nodes.length > 0;
       this.#met.add(nodeId);
       this.#clusterId = clusterId;
-      if (this.#nodes.every((node) => node.nodeId === nodeId)) {
-        this.#refreshSoon();
-      }
-    }
-  }
-
-  /** If a cluster grows and then loses the only node that the client knows, the client can never find the others. */
-  #refreshSoon(): void {
-    if (!this.#isQueryDue) {
-      this.#isQueryDue = true;
-      setTimeout(() => {
-        this.#isQueryDue = false;
-        this.refresh();
-      }, SOLE_NODE_MS).unref();
     }
   }
 
