@@ -79,7 +79,7 @@ test("stored changes of state in memory apply", async () => {
   expect(apply(3, Buffer.from("#b 2\n"))).toBe(2);
   expect([...(replica.backend.state as Map<number, string>).values()]).toEqual(["ann", "bob"]);
   const empty = Buffer.from("ff0f3b3a00", "hex");
-  apply(1, Buffer.concat([Buffer.from('=["b","c",["migration 1"]]\n'), empty]));
+  apply(1, Buffer.concat([Buffer.from('=["b","c",[["migration 1"],[]]]\n'), empty]));
   expect([replica.backend.state, replica.progress.enabled.has("migration 1")]).toEqual([
     new Map(),
     true,

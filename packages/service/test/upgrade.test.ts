@@ -133,3 +133,37 @@ test("state in memory is migrated once, and a renamed write keeps its entries", 
   await cluster.run(1, New);
   expect(await client.increment()).toBe(102);
 });
+
+describe("state in memory", () => {
+  type Shop = { sales: number; fees?: number; old?: number };
+  const shop = (initial: Shop, ...migrations: ((state: Shop) => unknown)[]) =>
+    defineService({
+      name: "shop",
+      state: () => ({ ...initial }),
+      migrations,
+      methods: ({ write, read }) => ({
+        sell: write((state) => void (state.sales++, state.fees !== undefined && state.fees++)),
+        all: read((state) => state),
+      }),
+    });
+
+  test("gets a new field of the initial state, but none that a migration has deleted", async () => {
+    const drop = (state: Shop) => delete state.old;
+    const cluster = await Cluster.start(shop({ sales: 0, old: 1 }, drop), 1);
+    const client = await cluster.connect(shop({ sales: 0 }));
+    await client.sell();
+    for (const fees of [10, 20]) {
+      await cluster.run(1, shop({ sales: 0, old: 1, fees }, drop));
+      await client.sell();
+    }
+    expect(await client.all()).toEqual({ sales: 3, fees: 12 });
+  });
+
+  test.for([
+    ["a new state", ({ sales, ...rest }: Shop) => ({ ...rest, total: sales })],
+    ["a promise", () => Promise.reject(new Error("late"))],
+  ] as const)("rejects a migration that returns %s", async ([what, migration]) => {
+    const cluster = await Cluster.start(shop({ sales: 0 }, migration), 1);
+    await expect(cluster.nodes.get(1)?.ready()).rejects.toThrow(`a migration returned ${what}`);
+  });
+});

@@ -20,7 +20,7 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
   /** Stops waiting for the call, which may still be executed. */
   readonly signal?: AbortSignal | undefined;
-  /** Lets any replica serve a read. The read is still linearizable, unless a write with `state` has changed without a new `version`. Default false. */
+  /** Lets any replica serve a read. The read is still linearizable. Default false. */
   readonly replica?: boolean | undefined;
   /** Lets any replica serve a read from its own state, which may be outdated. It needs no leader. Default false. */
   readonly stale?: boolean | undefined;

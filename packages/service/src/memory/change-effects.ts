@@ -2,7 +2,7 @@
 import { crc32 } from "@dt/codec";
 import { type ChangeBatch, StateCheck } from "@dt/raft/internal";
 import { encodeResult } from "../definition/values.ts";
-import { isMigration } from "../replica/capabilities.ts";
+import { Fit, isMigration } from "../replica/capabilities.ts";
 import type { Prepared, Work } from "../replica/effect-log.ts";
 import { DECLINED, type Entry, EntryKind, NO_RESULT, type Upgrade } from "../replica/entries.ts";
 import type { MethodRunner, Outcome } from "../replica/method-runner.ts";
@@ -23,9 +23,9 @@ export class ChangeEffects {
     this.#backend = backend;
   }
 
-  /** The log has no state yet. Any upgrade logs it. */
-  get needsWholeEntry(): boolean {
-    return this.#progress.head === "";
+  /** The log has no state yet, or one without the fields that this version adds. Any upgrade logs them. */
+  get needsUpgrade(): boolean {
+    return this.#progress.head === "" || this.#lacksFields();
   }
 
   /** False if a logged input has stored what a snapshot cannot hold. The first entry would then fail, and with it every write. */
@@ -75,8 +75,14 @@ export class ChangeEffects {
     if (typeof note === "string") {
       return Buffer.from(note);
     }
-    progress.enable(note);
+    progress.enable(note[0]);
+    log.fields = note[1];
     return NO_RESULT;
+  }
+
+  /** A pending migration may still create them. */
+  #lacksFields(): boolean {
+    return this.#backend.log.hasNewFields && this.#progress.fit !== Fit.newer;
   }
 
   #write(batch: Batch, { name, run }: Work, seed: string, timestampMs: number): Prepared {
@@ -92,14 +98,19 @@ export class ChangeEffects {
 
   #upgrade(batch: Batch, { enables }: Upgrade, seed: string, timestampMs: number): Prepared {
     const backend = this.#backend;
-    if (!this.needsWholeEntry && !enables.some((each) => isMigration(each))) {
+    const { log } = backend;
+    if (log.head !== "" && !enables.some((each) => isMigration(each))) {
+      let { fields } = log;
+      if (this.#lacksFields()) {
+        batch.run((state) => void (fields = log.addNewFields(state)), encodeResult);
+      }
       const outcome: Outcome = { result: "", failure: null, checksum: 0 };
-      return { outcome, seed, payload: batch.entry(seed, enables) };
+      return { outcome, seed, payload: batch.entry(seed, [enables, fields]) };
     }
     let payload = NO_RESULT;
     const outcome = backend.onCopy(() =>
       this.#runner.migrate(enables, { seed, timestampMs }, 0, () => {
-        payload = batch.wholeEntry(seed, enables, backend.state);
+        payload = batch.wholeEntry(seed, [enables, log.fields], backend.state);
       }),
     );
     return { outcome, seed, payload };

@@ -1,9 +1,10 @@
 import { buffer } from "node:stream/consumers";
 import { serialize } from "node:v8";
-import { isRecord } from "@dt/codec/internal";
+import { ignore, isPromise } from "@dt/codec/internal";
 import type { SnapshotSource } from "@dt/raft";
 import {
   ChangeLog,
+  classOf,
   inspectState,
   type PendingParts,
   restoreValue,
@@ -15,10 +16,15 @@ import { MethodError, Rejection, VALUE } from "../errors.ts";
 import type { Backend, Migration, Storage, WriteStart } from "../replica/backend.ts";
 import type { Progress } from "../replica/progress.ts";
 
-/** The encoded result of a write, or the capabilities that an upgrade enables. */
-export type Note = string | readonly string[];
+/** The encoded result of a write; or the capabilities that an upgrade enables, and `ChangeLog.fields`. */
+export type Note = string | readonly [enables: readonly string[], fields: readonly string[]];
 
-type Snapshot = [progress: string, state: object, pendingParts?: PendingParts];
+type Snapshot = [
+  progress: string,
+  state: object,
+  pendingParts?: PendingParts | null,
+  fields?: readonly string[],
+];
 
 /** Keeps the state in memory. */
 export class MemoryBackend implements Backend {
@@ -33,9 +39,9 @@ export class MemoryBackend implements Backend {
   /** Migrations run on a copy, which is made when the first one starts. */
   #isOnCopy = false;
 
-  constructor(service: string, state: object) {
+  constructor(service: string, initial: () => object) {
     this.#service = service;
-    this.log = new ChangeLog(state, (message) => new Rejection(VALUE, message));
+    this.log = new ChangeLog(initial, (message) => new Rejection(VALUE, message));
   }
 
   get state(): object {
@@ -47,9 +53,11 @@ export class MemoryBackend implements Backend {
       takeSnapshot: () => this.#takeSnapshot(progress),
       snapshotPauseMs: () => snapshotPauseOf(this.state),
       restoreSnapshot: async (chunks) => {
-        const [saved, state, pendingParts = null] = this.#decode(await buffer(chunks));
+        const [saved, state, pendingParts = null, fields = this.log.fields] = this.#decode(
+          await buffer(chunks),
+        );
         progress.load(saved);
-        Object.assign(this.log, { state, head: progress.head, pendingParts });
+        Object.assign(this.log, { state, head: progress.head, pendingParts, fields });
       },
     };
   }
@@ -100,8 +108,8 @@ export class MemoryBackend implements Backend {
         log.state = log.copy();
       }
       const result = (migration as (state: unknown) => unknown)(log.state);
-      if (this.#isOnCopy && isNewState(result, log.state)) {
-        throw new Rejection(VALUE, "a migration returned a new state; change the state in place");
+      if (this.#isOnCopy) {
+        checkMigrated(result, log.state);
       }
     }
   }
@@ -130,8 +138,12 @@ export class MemoryBackend implements Backend {
     const save = (): Buffer => {
       // It stays false if `serialize` throws for a value that the check has not reached.
       this.canSave = false;
-      const { state, pendingParts } = this.log;
-      const bytes = serialize([progress.save(), state, ...(pendingParts ? [pendingParts] : [])]);
+      const { state, pendingParts, fields } = this.log;
+      const bytes = serialize([
+        progress.save(),
+        state,
+        ...(progress.hasEffects ? [pendingParts, fields] : []),
+      ]);
       this.canSave = true;
       return bytes;
     };
@@ -163,13 +175,18 @@ export class MemoryBackend implements Backend {
   }
 }
 
-/** Whether a migration has returned another object with all fields of the state, as a reducer does. */
-function isNewState(result: unknown, state: object): boolean {
-  const names = Object.keys(state);
-  return (
-    isRecord(result) &&
-    result !== state &&
-    names.length > 0 &&
-    names.every((name) => Object.hasOwn(result, name))
-  );
+/** Rejects the result of a migration that expects it to replace the state, or to be awaited. An assignment may return a part of the state. */
+function checkMigrated(result: unknown, state: object): void {
+  if (isPromise(result)) {
+    // The migration fails for the promise itself. Its rejection must not end the process.
+    result.then(ignore, ignore);
+    throw new Rejection(VALUE, "a migration returned a promise; it must be synchronous");
+  }
+  if (typeof result === "object" && result !== null && classOf(result) === classOf(state)) {
+    const check = new StateCheck(state);
+    if (check.step(Infinity) === null && !check.hasReached(result)) {
+      const remedy = "change the state in place, and return nothing";
+      throw new Rejection(VALUE, `a migration returned a new state; ${remedy}`);
+    }
+  }
 }

@@ -76,7 +76,7 @@ export class EffectWriter implements EffectSource<Job, ServiceError> {
   }
 
   firstJob(fail: (error: RaftError | ServiceError) => void): Job | null {
-    if (!(this.#effects instanceof ChangeEffects && this.#effects.needsWholeEntry)) {
+    if (!(this.#effects instanceof ChangeEffects && this.#effects.needsUpgrade)) {
       return null;
     }
     const succeed = (result: string | Buffer): void => {
@@ -85,7 +85,8 @@ export class EffectWriter implements EffectSource<Job, ServiceError> {
         fail(new Rejection(failure[0], failure[1]));
       }
     };
-    const isLarge = (this.#context.replica.stateMachine.snapshotPauseMs?.() ?? 0) > 0;
+    const { progress, stateMachine } = this.#context.replica;
+    const isLarge = progress.head === "" && (stateMachine.snapshotPauseMs?.() ?? 0) > 0;
     const upgrade = { enables: [], foreignKeys: true };
     const work = { name: "a migration", upgrade, expectedMs: isLarge ? MIGRATION_MS : 0 };
     return new Job(work, 0, { isOver: false, succeed, fail });

@@ -12,7 +12,7 @@ const REFRESH_MS = 1000;
 /** Limits how long one call may block a node. */
 export interface WatchdogOptions {
   /**
-   * Ends the process with SIGKILL when a read, or a write with `database`, has run for this many milliseconds. A supervisor must
+   * Ends the process with SIGKILL when a read or a write has run for this many milliseconds. A supervisor must
    * restart it. The other nodes reject that call for a minute. Migrations have no limit, and neither has a process whose
    * inspector is open. At least 1000, or `Infinity`. Default 30,000.
    *

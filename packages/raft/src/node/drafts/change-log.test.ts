@@ -1,4 +1,4 @@
-import { isDeepStrictEqual } from "node:util";
+import { inspect, isDeepStrictEqual } from "node:util";
 import { deserialize, serialize } from "node:v8";
 import { seededIntegers } from "@dt/test-kit";
 import { expect, test } from "vitest";
@@ -6,7 +6,10 @@ import { partHead, partsOf } from "../effects/parts.ts";
 import { ChangeLog } from "./change-log.ts";
 
 const logOf = <State extends object>(state: State) =>
-  new ChangeLog<State, string>(state, (message) => new Error(message));
+  new ChangeLog<State, string>(
+    () => state,
+    (message) => new Error(message),
+  );
 const apply = (log: ChangeLog<never, string> | ChangeLog<object, string>, entry: Buffer) =>
   log.apply(entry, 0, entry.length);
 let seeds = 0;
@@ -257,6 +260,12 @@ test("a write that returns a new state fails, unlike one that only reports", () 
   expect(commit(log, ({ items }) => ({ total: 1, items: [...items, 2] }))).toMatch(reducer);
   expect(commit(logOf([1]), (list) => [...list, 2])).toMatch(reducer);
   expect(commit(logOf(new Map()), (map) => new Map(map).set(1, 2))).toMatch(reducer);
+  expect(commit(logOf({}), (state) => ({ ...state, ann: 5 }))).toMatch(reducer);
+  expect(commit(log, (state) => (state.items.push(2), { ...state, total: 2 }))).toMatch(reducer);
+  expect(commit(logOf({}), (state) => ({ size: Object.keys(state).length }))).toBe('{"size":0}');
+  const counter = logOf({ n: 0 });
+  expect(commit(counter, (state) => [{ ...state }, state.n++][0])).toBe('{"n":0}');
+  expect(commit(counter, (state) => (state.n++, { ...state, ok: 1 }))).toBe('{"n":2,"ok":1}');
   expect(commit(log, (state) => ({ ...state }))).toBe('{"total":1,"items":[1]}');
   expect(commit(log, () => ({ total: 1, items: 1 }))).toBe('{"total":1,"items":1}');
   expect(commit(log, (state) => ({ total: state.total++, items: [] }))).toContain('"total":1');
@@ -271,6 +280,18 @@ test("a write keeps none of the user's objects, and a kept view is read-only", (
   prepare(log, add, tag, add).forEach((entry) => apply(log, entry));
   expect([log.state.users, DEFAULT]).toEqual([[{ tags: ["new"] }, { tags: [] }], { tags: [] }]);
   expect(() => kept.push("late")).toThrow("only a write can change the state");
+});
+
+test("a write prints the state with its own changes", () => {
+  const log = logOf({ map: new Map([[1, [1]]]), set: new Set([1]) });
+  const note = commit(log, (state) => {
+    state.map.set(2, [2]);
+    state.set.delete(1);
+    return inspect(state, { breakLength: Infinity, compact: true, depth: 9 });
+  });
+  expect(note?.replaceAll(/Proxy|[()]/gu, "")).toBe(
+    '"{ map: Map2 { 1 => [ 1 ], 2 => [ 2 ] }, set: Set0 {} }"',
+  );
 });
 
 test("__proto__ is an ordinary key", () => {

@@ -1,13 +1,13 @@
 // Hot path: per read and write. Bench: apps/bench service. docs/internals/log-format.md has the formats.
-import { isDeepStrictEqual } from "node:util";
 import { serialize } from "node:v8";
 import { readPartHead } from "../effects/parts.ts";
 import { restoreValue } from "../objects/restore-value.ts";
-import { classOf, StateCheck } from "../objects/state-check.ts";
-import { DIRECT, type Fields, isObject } from "./access.ts";
+import { StateCheck } from "../objects/state-check.ts";
+import { DIRECT, type Fields, Kind, kindOf } from "./access.ts";
 import { Draft } from "./draft.ts";
 import { ChangeEncoder, type Changes } from "./encode-changes.ts";
 import { Journal } from "./journal.ts";
+import { fieldsOfNewState, hasFields } from "./new-state.ts";
 import { replayChanges } from "./replay-changes.ts";
 import { withoutViews } from "./without-views.ts";
 
@@ -42,18 +42,22 @@ export class ChangeBatch<State extends object, Note> {
     const { mark } = journal;
     const draft = new Draft(this.#state, journal);
     let text: string;
+    let differing: Fields | null;
     try {
       const result = write(draft.root.view as State);
       draft.compareCopies();
-      if (draft.changes.length === 0 && isNewState(result, draft)) {
-        throw this.#toError(
-          "the write has changed nothing, and returned a new state; change the state in place",
-        );
-      }
+      differing = fieldsOfNewState(result, draft);
       text = encode(result);
     } finally {
       draft.isClosed = true;
       journal.rollBack(mark);
+    }
+    // A write may return the state as it was before.
+    if (
+      differing !== null &&
+      (draft.changes.length === 0 || !hasFields(this.#state, differing, journal))
+    ) {
+      throw this.#toError("the write returned a new state; change the state in place");
     }
     if (draft.changes.length > 0) {
       const changes = new ChangeEncoder(draft, this.#unsavable).encode();
@@ -99,12 +103,17 @@ export class ChangeLog<State extends object, Note> {
   readonly #toError: ToError;
   #state: State;
   #view: State | null = null;
-  /** Reads see these top-level fields, although the log has not added them yet. */
-  #defaults: readonly (readonly [name: string, value: unknown])[] = [];
+  /** The top-level fields of every initial state that the log knows. */
+  #fields: readonly string[];
+  /** The other fields of this version's initial state. Reads see them before the log has added them. */
+  #newFields: [name: string, value: unknown][] = [];
+  readonly #initial: () => State;
 
-  /** `toError` creates the error of a write that breaks a rule. */
-  constructor(state: State, toError: ToError) {
-    this.#state = state;
+  /** `initial` creates this version's initial state. `toError` creates the error of a write that breaks a rule. */
+  constructor(initial: () => State, toError: ToError) {
+    this.#initial = initial;
+    this.#state = initial();
+    this.#fields = Object.keys(this.#state);
     this.#toError = toError;
   }
 
@@ -128,16 +137,32 @@ export class ChangeLog<State extends object, Note> {
     return this.#view;
   }
 
-  /** See `#defaults`. A field that the state has keeps its value. */
-  setDefaults(defaults: readonly (readonly [name: string, value: unknown])[]): void {
-    this.#defaults = defaults;
+  /** See `#fields`. The entry that adds fields must list them in its note, and a snapshot must have them. */
+  get fields(): readonly string[] {
+    return this.#fields;
+  }
+
+  set fields(fields: readonly string[]) {
+    const known = new Set(fields);
+    const initial = this.#initial();
+    this.#fields = fields;
+    this.#newFields =
+      kindOf(initial) === Kind.object
+        ? Object.entries(initial).filter(([name]) => !known.has(name))
+        : [];
     this.#view = null;
   }
 
-  /** Returns the state with its defaults. That may be a shallow copy. */
-  withDefaults(): State {
-    const missing = this.missingDefaults();
-    return missing.length === 0 ? this.#state : { ...this.#state, ...Object.fromEntries(missing) };
+  get hasNewFields(): boolean {
+    return this.#newFields.length > 0;
+  }
+
+  /** Gives `state`, or its draft, the new fields that it lacks. Returns the next value of `fields`. */
+  addNewFields(state: State): string[] {
+    for (const [name, value] of this.#missingFields()) {
+      (state as Fields)[name] = value;
+    }
+    return [...this.#fields, ...this.#newFields.map(([name]) => name)];
   }
 
   /** A deep copy of the state. Throws if a snapshot could not hold it. */
@@ -208,16 +233,16 @@ export class ChangeLog<State extends object, Note> {
 
   #draft(): Draft {
     const draft = new Draft(this.#state, new Journal());
-    if (this.#defaults.length > 0) {
-      for (const [name, value] of this.missingDefaults()) {
+    if (this.hasNewFields) {
+      for (const [name, value] of this.#missingFields()) {
         draft.journal.set(this.#state, draft.root.kind, name, value);
       }
     }
     return draft;
   }
 
-  missingDefaults(): (readonly [name: string, value: unknown])[] {
-    return this.#defaults.filter(([name]) => !Object.hasOwn(this.#state, name));
+  #missingFields(): [name: string, value: unknown][] {
+    return this.#newFields.filter(([name]) => !Object.hasOwn(this.#state, name));
   }
 }
 
@@ -231,31 +256,4 @@ function serialized(state: object, toError: ToError): Buffer {
     throw toError(problem);
   }
   return serialize(state);
-}
-
-/** Whether a result has the form of the state, with other contents. */
-function isNewState(result: unknown, draft: Draft): boolean {
-  const state = draft.root.view as Fields;
-  if (!isObject(result) || draft.find(result) !== undefined || classOf(result) !== classOf(state)) {
-    return false;
-  }
-  if (Array.isArray(result) && Array.isArray(state)) {
-    return result.length > state.length && state.every((item, at) => item === result[at]);
-  }
-  const names = Object.keys(result);
-  const hasSameType = (name: string): boolean =>
-    Object.hasOwn(state, name) && typeOf((result as Fields)[name]) === typeOf(state[name]);
-  const differs = (name: string): boolean => {
-    const [given, own] = [(result as Fields)[name], state[name]];
-    return given !== own && !isDeepStrictEqual(withoutViews(given), withoutViews(own));
-  };
-  return (
-    result instanceof Map ||
-    result instanceof Set ||
-    (names.every(hasSameType) && names.length === Object.keys(state).length && names.some(differs))
-  );
-}
-
-function typeOf(value: unknown): string {
-  return isObject(value) ? classOf(value) : typeof value;
 }

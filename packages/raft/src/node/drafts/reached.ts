@@ -1,4 +1,5 @@
 // Hot path: per access of a read or a write to the state. Bench: apps/bench service.
+import { inspect } from "node:util";
 import { copyBytes } from "../objects/restore-value.ts";
 import { ABSENT, type Fields, Kind } from "./access.ts";
 import type { Journal } from "./journal.ts";
@@ -6,6 +7,8 @@ import type { Journal } from "./journal.ts";
 const REACHED = Symbol("reached");
 /** The only property of a map's or a set's proxy. Without it, `isDeepStrictEqual` would find any two of them equal. */
 const CONTENTS = Symbol("contents");
+/** A hidden property of the state. A spread asks for it, and `Object.keys` does not. */
+const SPREAD = Symbol("spread");
 
 /** What a proxy needs of its `Draft`, which documents these members. */
 interface Draft {
@@ -35,6 +38,8 @@ export class Reached implements ProxyHandler<object> {
   readonly key: unknown;
   /** The object's number in the entry; -1 until the entry needs it. */
   id = -1;
+  /** Set only on the state itself, once the user's code has copied its properties. */
+  isSpread = false;
 
   constructor(draft: Draft, target: object, kind: Kind, parent: Reached | null, key: unknown) {
     this.draft = draft;
@@ -75,10 +80,15 @@ export class Reached implements ProxyHandler<object> {
   }
 
   ownKeys(): (string | symbol)[] {
-    return this.kind > Kind.array ? [CONTENTS] : this.draft.journal.ownKeys(this.target);
+    const names = this.kind > Kind.array ? [CONTENTS] : this.draft.journal.ownKeys(this.target);
+    return this.parent === null && this.kind === Kind.object ? [...names, SPREAD] : names;
   }
 
   getOwnPropertyDescriptor(_: object, key: string | symbol): PropertyDescriptor | undefined {
+    if (key === SPREAD) {
+      this.isSpread = true;
+      return { configurable: true };
+    }
     const own = this.#own(key);
     if (own === ABSENT && (key !== CONTENTS || this.kind <= Kind.array)) {
       return undefined;
@@ -137,14 +147,24 @@ function viewOf(reached: Reached): object {
       // Only the replay of an input can have stored it.
       return target;
     default:
-      // The proxy of a frozen object could not return views.
-      return new Proxy(Object.isExtensible(target) ? target : blankOf(kind), reached);
+      return new Proxy(kind === Kind.array ? ARRAY_SHELL : SHELL, reached);
   }
 }
 
-function blankOf(kind: Kind): object {
-  return kind === Kind.array ? [] : {};
-}
+/** `console.log` bypasses the traps of a proxy, but asks its target for this method. */
+const PRINTABLE = {
+  [inspect.custom](this: Fields): object {
+    const reached = this[REACHED] as Reached;
+    if (reached.kind > Kind.array) {
+      return this[CONTENTS] as object;
+    }
+    return reached.kind === Kind.array ? [...items(reached)] : { ...this };
+  },
+};
+
+/** The targets of all proxies. The object itself may be frozen, and its proxy could then return no views. */
+const SHELL = Object.create(PRINTABLE) as object;
+const ARRAY_SHELL = Object.setPrototypeOf([], PRINTABLE) as object;
 
 type Method = (reached: Reached, ...args: never[]) => unknown;
 

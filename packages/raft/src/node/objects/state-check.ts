@@ -34,6 +34,11 @@ export class StateCheck {
     return this.#path.length === 0;
   }
 
+  /** Whether the steps so far have reached this object. */
+  hasReached(value: object): boolean {
+    return this.#seen.has(value);
+  }
+
   /** Checks up to `budget` more values, and returns `problem`. */
   step(budget: number): string | null {
     const path = this.#path;
@@ -100,7 +105,7 @@ export function problemOf(value: unknown): string | null {
     return null;
   }
   const what = type === "" ? "an object without a prototype" : `an instance of ${type}`;
-  return `it contains ${what}, which a snapshot would restore as a plain object`;
+  return `it contains ${what}, which a snapshot would restore as a plain object; store plain data, such as { ...value }`;
 }
 
 export function classOf(value: object): string {

@@ -93,14 +93,14 @@ export class CommandWriter<State extends object> implements EffectSource<Job, ne
 
   #fieldsEntry(batch: ChangeBatch<State, Note>, seed: string): Buffer {
     const { log } = this.#replica;
-    const note = { fields: this.#replica.allFields() };
     if (log.head !== "") {
-      const added = Object.fromEntries(log.missingDefaults());
-      batch.run((state) => void Object.assign(state, added), encodeResult);
-      return batch.entry(seed, note);
+      let fields: string[] = [];
+      batch.run((state) => void (fields = log.addNewFields(state)), encodeResult);
+      return batch.entry(seed, { fields });
     }
     try {
-      return batch.wholeEntry(seed, note, log.withDefaults());
+      // New fields follow in the next entry.
+      return batch.wholeEntry(seed, { fields: log.fields }, log.state);
     } catch (cause) {
       // No snapshot has succeeded since a command stored that value, so the log still has the command.
       const remedy = "change apply to store plain data there, and restart all nodes";

@@ -17,7 +17,9 @@ import { comparedPart, DECLINED, type Outcome, outcomeOfThrown } from "./outcome
 export const EntryKind = { command: 0, changes: 1, part: 2 } as const;
 
 /** The outcome of a command, or the top-level fields that the state has from this entry on. */
-export type Note = readonly [commandCrc: number, text: string] | { readonly fields: string[] };
+export type Note =
+  | readonly [commandCrc: number, text: string]
+  | { readonly fields: readonly string[] };
 
 type Apply<State> = (
   state: State,
@@ -29,7 +31,7 @@ type Snapshot<State> = [
   format: number,
   checksum: number,
   state: State,
-  fields: string[],
+  fields: readonly string[],
   head?: string,
   pendingParts?: PendingParts | null,
 ];
@@ -59,20 +61,17 @@ export class ObjectReplica<State extends object> {
   commandIndex = 0;
   /** False after a snapshot has failed because of what a logged command has stored. Such a state is rebuilt from the whole log. */
   canSave = true;
-  readonly #initial: Buffer;
   readonly #level: () => number;
-  /** The initial fields of every version that this state has passed through. */
-  #fields: string[];
-  #lacksFields = false;
   #checksum = 0;
 
   /** `initial` is the serialized initial state. `level` returns the feature level at the applied index. */
   constructor(initial: Buffer, run: Apply<State>, level: () => number) {
-    this.#initial = initial;
     this.#level = level;
     this.run = run;
-    this.log = new ChangeLog(restoreValue(initial) as State, (problem) => new BrokenRule(problem));
-    this.#fields = Object.keys(this.log.state);
+    this.log = new ChangeLog(
+      () => restoreValue(initial) as State,
+      (problem) => new BrokenRule(problem),
+    );
   }
 
   get logsChanges(): boolean {
@@ -81,11 +80,7 @@ export class ObjectReplica<State extends object> {
 
   /** The log has no state yet, or one without the fields that this version adds. */
   get needsFields(): boolean {
-    return this.log.head === "" || this.#lacksFields;
-  }
-
-  allFields(): string[] {
-    return [...this.#fields, ...this.#newFields().map(([name]) => name)];
+    return this.log.head === "" || this.log.hasNewFields;
   }
 
   apply(entry: EntryCursor): Outcome {
@@ -105,7 +100,7 @@ export class ObjectReplica<State extends object> {
     if ("fields" in note) {
       // The first such entry has the leader's state, which replaces any difference.
       this.#checksum = 0;
-      this.#setFields(note.fields);
+      this.log.fields = note.fields;
       return NO_OUTCOME;
     }
     return this.#count({ text: note[1], commandCrc: note[0] });
@@ -120,11 +115,11 @@ export class ObjectReplica<State extends object> {
   }
 
   takeSnapshot(level: number): SnapshotSource {
-    const { state, head, pendingParts } = this.log;
+    const { state, head, pendingParts, fields } = this.log;
     const snapshot: Snapshot<State> =
       level < CHANGES_LEVEL
-        ? [COMMANDS_FORMAT, this.#checksum, state, this.#fields]
-        : [CHANGES_FORMAT, this.#checksum, state, this.#fields, head, pendingParts];
+        ? [COMMANDS_FORMAT, this.#checksum, state, fields]
+        : [CHANGES_FORMAT, this.#checksum, state, fields, head, pendingParts];
     this.canSave = true;
     return snapshotOf(
       state,
@@ -142,13 +137,11 @@ export class ObjectReplica<State extends object> {
       throw invalid("the snapshot belongs to another state machine, or to a later version of dt");
     }
     const [format, checksum, state, fields, head = "", parts = null] = saved as Snapshot<State>;
-    Object.assign(this.log, { state, head, pendingParts: parts });
+    Object.assign(this.log, { state, head, pendingParts: parts, fields });
     this.#checksum = checksum;
-    this.#setFields(fields);
     if (format === COMMANDS_FORMAT) {
       // The commands that follow have run on a state with the new fields.
-      this.log.state = this.log.withDefaults();
-      this.#setFields(this.allFields());
+      this.log.fields = this.log.addNewFields(state);
     }
   }
 
@@ -169,21 +162,5 @@ export class ObjectReplica<State extends object> {
   #count(outcome: Outcome): Outcome {
     this.#checksum = crc32(`${comparedPart(outcome)}\n`, this.#checksum);
     return outcome;
-  }
-
-  #setFields(fields: string[]): void {
-    this.#fields = fields;
-    const added = this.#newFields();
-    this.#lacksFields = added.length > 0;
-    this.log.setDefaults(added);
-  }
-
-  /** The top-level fields of this version's initial state that the replicated state has never had. */
-  #newFields(): [name: string, value: unknown][] {
-    const known = new Set(this.#fields);
-    const initial = restoreValue(this.#initial) as State;
-    return Array.isArray(initial) || ArrayBuffer.isView(initial)
-      ? []
-      : Object.entries(initial).filter(([name]) => !known.has(name));
   }
 }
