@@ -14,7 +14,6 @@ test("cluster status and cluster groups name a replica of a service that differs
   const start = (nodeId: number) => {
     const service = defineService({
       name: "list",
-      ignoreDivergence: false,
       state: (): boolean[] => [],
       methods: ({ write }) => ({ add: write((list) => void list.push(nodeId === 2)) }),
     });
@@ -23,7 +22,8 @@ test("cluster status and cluster groups name a replica of a service that differs
       nodeId,
       dataDir: join(directory, String(nodeId)),
       logger,
-      group: STEADY,
+      // At this level, every replica runs the write.
+      group: { ...STEADY, maxLevel: 6 },
     });
   };
   const nodes = await Promise.all([1, 2, 3].map((nodeId) => start(nodeId)));

@@ -1,10 +1,11 @@
-import { writeFileSync } from "node:fs";
+import { globSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
 import { ClusterAdmin } from "@dt/cluster";
 import type { RaftClient } from "@dt/raft";
 import { connect, defineService } from "@dt/service";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
-import * as z from "zod";
 import type { Cluster, ClusterNode } from "../../src/index.ts";
 import { LEDGER_GROUP, ledgerOf, versionFile } from "../robustness/ledger.ts";
 
@@ -16,16 +17,10 @@ export function cartsService() {
   return defineService({
     name: "carts",
     groupId: CARTS_GROUP,
-    ignoreDivergence: false,
-    state: () => ({ count: 0 }),
+    database: "sqlite",
+    migrations: ["CREATE TABLE carts (count INTEGER); INSERT INTO carts VALUES (0)"],
     methods: ({ write }) => ({
-      /** Fails in one process only, so that its replica diverges. */
-      add: write(z.int(), (state, pid) => {
-        if (pid === process.pid) {
-          throw new Error("no such cart");
-        }
-        state.count++;
-      }),
+      add: write((db) => void db.run`UPDATE carts SET count = count + 1`),
     }),
   });
 }
@@ -54,8 +49,14 @@ export async function startServices(
     ),
   );
   await using carts = await connect(cartsService(), endpoints, { timeoutMs: TIMEOUT_MS });
-  await carts.add(diverged.pid);
-  // A replica compares its results when it applies the next entry.
-  await carts.add(0);
+  await carts.add();
+  await until("the row of one replica to be deleted", () =>
+    globSync(join(diverged.dataDir, "**/state.db")).some((file) => {
+      using db = new DatabaseSync(file, { timeout: TIMEOUT_MS });
+      const hasCarts = db.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'carts'").get();
+      return hasCarts && db.prepare("DELETE FROM carts WHERE count = 1").run().changes === 1;
+    }),
+  );
+  await carts.add();
   return { deployed, diverged };
 }
