@@ -93,7 +93,7 @@ export class OptionChecker {
     remedies?: Remedies,
   ): T {
     const options = { ...defaults } as Record<string, unknown>;
-    if (input === undefined || (input === null && !object(input, "options", problems))) {
+    if (input === undefined || !object(input, `${prefix}options`, problems)) {
       return options as T;
     }
     // These options are a configuration and never a context, so the fields of an instance count too.

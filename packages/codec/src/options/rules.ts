@@ -39,6 +39,11 @@ export const number: Rule = matching("a number", (value) => typeof value === "nu
 export const boolean: Rule = matching("a boolean", (value) => typeof value === "boolean");
 export const func: Rule = matching("a function", (value) => typeof value === "function");
 export const array: Rule = matching("an array", Array.isArray);
+export const signal: Rule = matching(
+  "an AbortSignal",
+  (value: Partial<AbortSignal> | null) =>
+    typeof value?.aborted === "boolean" && typeof value.addEventListener === "function",
+);
 export const object: Rule = matching(
   "an object",
   (value) => typeof value === "object" && value !== null && !Array.isArray(value),

@@ -170,6 +170,16 @@ test.each([
   assert.throws(make, hasCode("DT_RAFT_OPTIONS"));
 });
 
+test("a call rejects a controller in place of its signal", async () => {
+  const client = new RaftClient({
+    endpoints: [{ host: "127.0.0.1", port: (await freePorts(1))[0]! }],
+  });
+  onTestFinished(() => client.close());
+  const options = { signal: new AbortController() as never };
+  const call = client.call(WRITE, 1, encodeNothing, null, decodeNumber, options);
+  await assert.rejects(call, hasCode("DT_RAFT_OPTIONS"));
+});
+
 test("a call whose timeout has already expired is not sent", async () => {
   const nodes = await startNodes(1);
   const client = clientOf(nodes);

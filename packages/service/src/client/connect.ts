@@ -86,13 +86,23 @@ export async function connect<S extends Service>(
     toJSON: undefined,
   };
   const methodOf = (key: string): unknown =>
-    Object.assign((input: unknown, given?: CallOptions) => caller.call(key, input, given), {
-      watch: (input: unknown, given?: WatchOptions) => caller.watch(key, input, given),
-    });
+    Object.assign(
+      (input: unknown, given?: CallOptions, list?: unknown) =>
+        caller.call(key, input, unlessIndex(given, list)),
+      {
+        watch: (input: unknown, given?: WatchOptions, list?: unknown) =>
+          caller.watch(key, input, unlessIndex(given, list)),
+      },
+    );
   const client = new Proxy(members, {
     get: (_, key) =>
       key in members || typeof key === "symbol" ? members[key] : (members[key] = methodOf(key)),
   });
   CALLERS.set(client, caller);
   return client as ServiceClient<S>;
+}
+
+/** `inputs.map(client.method)` passes an index in place of the options, and then the array. */
+function unlessIndex<T>(options: T, list: unknown): T | undefined {
+  return typeof options === "number" && Array.isArray(list) ? undefined : options;
 }

@@ -109,7 +109,7 @@ const LIST_RULES = {
   cursor: is.nullable(is.matching("the cursor of a page", (text: string) => CURSOR.test(text))),
 };
 const RESULT_RULES = {
-  signal: is.matching("an AbortSignal", (signal: unknown) => signal instanceof AbortSignal),
+  signal: is.signal,
   onProgress: is.func,
 };
 const NO_SETTINGS: { [K in keyof Required<QueueSettings>]: QueueSettings[K] | undefined } = {
