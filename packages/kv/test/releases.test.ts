@@ -481,6 +481,16 @@ describe("a release", () => {
     await expect(releases.edit([{ op: "put", key: "a//b", value: "" }], "ann")).rejects.toThrow(
       "DT_KV_KEY_EMPTY_SEGMENT",
     );
+    for (const misspelt of [
+      () => releases.publish(seen, { ...note, onyl: { percent: 1 } } as never),
+      () => releases.publish(seen, { ...note, only: { percent: 50, label: {} } as never }),
+      () => releases.publish(seen, { ...note, rolling: { wave: [1] } as never }),
+      () => releases.assign(seen, { release: 0, rules: [] }, { ...note, only: {} } as never),
+      () => releases.setPolicy(seen, { secret: ["a"] } as never),
+      () => releases.edit([{ op: "put", key: "a", value: "", ifAbsent: true } as never], "ann"),
+    ]) {
+      await expect(misspelt()).rejects.toMatchObject({ code: "DT_KV_OPTIONS" });
+    }
     expect(() => new Releases(kv, "")).toThrow("DT_KV_REQUEST_MALFORMED");
     expect(await releases.state()).toEqual(seen);
   });

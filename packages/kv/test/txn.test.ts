@@ -195,7 +195,9 @@ describe("client and server both reject an invalid transaction and change nothin
   it.each(wrong)("%s", async (_what, code, txn) => {
     const { tree } = cluster.stateMachines[0] as { tree: { revision: number } };
     const { revision } = tree;
-    await expect(kv.txn(txn)).rejects.toMatchObject({ code, mayHaveExecuted: false });
+    // The client finds a malformed request among its fields, before it encodes them.
+    const own = code === "DT_KV_REQUEST_MALFORMED" ? "DT_KV_OPTIONS" : code;
+    await expect(kv.txn(txn)).rejects.toMatchObject({ code: own, mayHaveExecuted: false });
     const bytes = payload(encodeTxns, [txn]);
     const sent = cluster.client.call(
       KvCommand.txn,
@@ -211,7 +213,7 @@ describe("client and server both reject an invalid transaction and change nothin
   it("a value that is not a transaction", async () => {
     const malformed = { code: "DT_KV_REQUEST_MALFORMED" };
     await expect(kv.txn({ success: [{ op: "put" }] } as never)).rejects.toMatchObject(malformed);
-    await expect(kv.txn(null as never)).rejects.toMatchObject(malformed);
+    await expect(kv.txn(null as never)).rejects.toMatchObject({ code: "DT_KV_OPTIONS" });
     const text = { op: "list", range: "app" };
     await expect(kv.txn({ success: [text] } as never)).rejects.toThrow('{ directory: "app" }');
     const negative: Txn = { compare: [{ key: "a", version: -1 }] };

@@ -1,6 +1,7 @@
+import { ANY, type OptionRules, type Remedies } from "@dt/codec/internal";
 import { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "../command/write/batch-put.ts";
 import type { PutRequest } from "../command/write/put.ts";
-import type { KvError } from "../errors.ts";
+import { checker, type KvError } from "../errors.ts";
 import { Rejection, rejectionCode, type RejectionCode } from "../rejection.ts";
 import { badKey, badValue, malformed, rejection } from "./client-check.ts";
 
@@ -11,8 +12,17 @@ export interface CheckedBatch<T> {
   readonly rejections: readonly (RejectionCode | null)[] | null;
 }
 
+const PUT_RULES: OptionRules<PutRequest> = { key: ANY, value: ANY };
+const REMEDIES: Remedies = { ifAbsent: "use batch", lease: "use batch" };
+
 /** Returns an error that names the offending item if the batch as a whole is malformed. */
-export function checkPuts(puts: readonly PutRequest[]): CheckedBatch<PutRequest> | KvError {
+export function checkPuts(puts: readonly PutRequest[]): CheckedBatch<PutRequest> | Error {
+  for (let i = 0; Array.isArray(puts) && i < puts.length; i++) {
+    const invalid = checker.errorIn<PutRequest>(puts[i], PUT_RULES, REMEDIES);
+    if (invalid !== null) {
+      return invalid;
+    }
+  }
   const batch = checkItems("puts", puts, (put) =>
     typeof put === "object" && put !== null
       ? (badKey(put.key) ?? badValue(put.key, put.value))

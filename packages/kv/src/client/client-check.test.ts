@@ -73,7 +73,6 @@ describe("an invalid call", () => {
     ["options that are a number", () => kv.put("k", "", 500 as never), MALFORMED],
     ["no time at all", () => kv.get("k", { timeoutMs: 0 }), MALFORMED],
     ["a time that is a text", () => kv.get("k", { timeoutMs: "5" as never }), MALFORMED],
-    ["a controller for a signal", () => kv.get("k", { signal: {} as never }), MALFORMED],
     ["nothing at all to compare", () => kv.cas("k", null as never, ""), MALFORMED],
     ["a directory that is a number", () => kv.list(1 as never), MALFORMED],
     ["a limit that is a text", () => kv.list("", { limit: "5" as never }), MALFORMED],
@@ -87,6 +86,44 @@ describe("an invalid call", () => {
     ["a long key of a directory", () => kv.count(longKey), "DT_KV_KEY_TOO_LONG"],
   ])("is rejected without a request: %s", async (_name, call, code) => {
     await expect(call()).rejects.toMatchObject({ name: "KvError", code, mayHaveExecuted: false });
+  });
+});
+
+describe("an unknown or invalid field", () => {
+  const put = { op: "put", key: "k", value: "v" };
+  const txn = (given: unknown) => () => kv.txn(given as never);
+  const run = (operation: object) => txn({ success: [operation] });
+  const compare = (fields: object) => txn({ compare: [{ key: "k", ...fields }], success: [put] });
+
+  it.each([
+    ["compares: unknown", txn({ compares: [], success: [put] })],
+    ["txn: must be an object", txn([put])],
+    ["success: an object", txn({ success: put })],
+    ["compares: unknown", () => kv.batch([{}, { compares: [] } as never])],
+    ["compares: unknown", txn({ failure: [{ op: "txn", compares: [], success: [put] }] })],
+    ["ifRevision: unknown", run({ ...put, ifRevision: 99 })],
+    ['ifAbsent: "true"', run({ ...put, ifAbsent: "true" })],
+    ["val: unknown", run({ op: "put", key: "k", val: "v" })],
+    ['op: "set"', run({ ...put, op: "set" })],
+    ["key, prefix, from: exactly one", run({ op: "delete", key: "k", prefix: "k" })],
+    ["end: unknown", run({ op: "delete", from: "a", end: "b" })],
+    ["to: requires from", run({ op: "delete", prefix: "a", to: "b" })],
+    ["limit: unknown", run({ op: "list", range: { prefix: "a", limit: 1 } })],
+    ["op: unknown option; use is", compare({ op: "!=", value: "v" })],
+    ['is: "<="', compare({ is: "<=", version: 1 })],
+    ['exists: "false"', compare({ exists: "false" })],
+    ["exists: is undefined", compare({ exists: undefined, version: 1 })],
+    ["value: exactly one", compare({ version: 1, value: "v" })],
+    ["ifAbsent: unknown", () => kv.batchPut([{ key: "k", value: "", ifAbsent: true } as never])],
+    ["version: unknown", () => kv.cas("k", { value: "", version: 1 } as never, "")],
+    ["end: unknown", () => kv.list({ from: "a", end: "b" } as never)],
+    ['lease: "x"', () => kv.put("k", "", { lease: "x" as never })],
+    ["signal: an object", () => kv.get("k", { signal: new AbortController() as never })],
+  ])("is rejected without a request: %s", async (problem, call) => {
+    await expect(call()).rejects.toMatchObject({
+      code: "DT_KV_OPTIONS",
+      message: expect.stringContaining(problem),
+    });
   });
 });
 

@@ -2,7 +2,6 @@
 import { nameCommands } from "@dt/raft/internal";
 import { Status, type Decode, type Encode, type RpcError } from "@dt/rpc";
 import { directoryCommand, KvCommand } from "../command/numbers.ts";
-import type { KvError } from "../errors.ts";
 import { ResponseDecoder } from "./response-decoder.ts";
 import type { ChannelCallOptions, KvChannel } from "./channel.ts";
 import { badOptions, toKvError } from "./client-check.ts";
@@ -71,7 +70,7 @@ export class GroupCalls {
 
   /** If `wrong` is set, rejects with it without sending a request. */
   call<A, T>(
-    wrong: KvError | null,
+    wrong: Error | null,
     command: number,
     encode: Encode<A>,
     argument: A,

@@ -55,6 +55,7 @@ import {
   type RevisionOptions,
 } from "./client-options.ts";
 import { needsRange, readRange } from "./range-call.ts";
+import { badRangeFields } from "./field-check.ts";
 import { GroupCalls } from "./group-calls.ts";
 import { KeyCalls } from "./key-calls.ts";
 import { KvLeases } from "./leases/kv-leases.ts";
@@ -64,6 +65,7 @@ import { badWatch, type WatchOptions } from "./watch/watch-options.ts";
 import {
   COUNT_RULES,
   DELETE_RULES,
+  EXPECTATION_RULES,
   KV_CALL_RULES,
   LEASE_RULES,
   LIST_RULES,
@@ -250,7 +252,9 @@ export class KvClient {
     value: ValueInput,
     options?: KvCallOptions,
   ): Promise<CasResult> {
-    const invalid = checker.errorIn(options, KV_CALL_RULES);
+    const invalid =
+      checker.errorIn(options, KV_CALL_RULES) ??
+      checker.errorIn<object>(expected, EXPECTATION_RULES);
     if (invalid !== null) {
       return Promise.reject(invalid);
     }
@@ -364,7 +368,7 @@ export class KvClient {
    * consistent view, pass the `revision` of the first page when reading the following pages.
    */
   list(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvEntry>> {
-    const invalid = checker.errorIn(options, LIST_RULES);
+    const invalid = checker.errorIn(options, LIST_RULES) ?? badRangeFields(range);
     if (invalid !== null) {
       return Promise.reject(invalid);
     }
@@ -375,7 +379,7 @@ export class KvClient {
 
   /** Like `list`, but returns only keys and their kinds. */
   listKeys(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvKey>> {
-    const invalid = checker.errorIn(options, LIST_RULES);
+    const invalid = checker.errorIn(options, LIST_RULES) ?? badRangeFields(range);
     if (invalid !== null) {
       return Promise.reject(invalid);
     }
@@ -390,7 +394,7 @@ export class KvClient {
 
   /** Counts the nodes in a range. The server scans the range, unless it is the direct children of one directory. */
   count(range: string | KeyRange, options?: CountOptions): Promise<CountResponse> {
-    const invalid = checker.errorIn(options, COUNT_RULES);
+    const invalid = checker.errorIn(options, COUNT_RULES) ?? badRangeFields(range);
     if (invalid !== null) {
       return Promise.reject(invalid);
     }

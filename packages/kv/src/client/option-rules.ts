@@ -1,4 +1,4 @@
-import { ANY, FLAG, type OptionRules } from "@dt/codec/internal";
+import { ANY, FLAG, is, type OptionRules, type Rule, type Rules } from "@dt/codec/internal";
 import type {
   CountOptions,
   DeleteOptions,
@@ -12,12 +12,17 @@ import type {
 } from "./client-options.ts";
 import type { WatchOptions } from "./watch/watch-options.ts";
 
+export const SIGNAL: Rule = is.optional(is.signal);
+export const LEASE: Rule = is.nullable(
+  is.matching("a lease ID (a bigint)", (id) => typeof id === "bigint"),
+);
+
 export const KV_CALL_RULES: OptionRules<KvCallOptions> = {
   timeoutMs: ANY,
-  signal: ANY,
+  signal: SIGNAL,
   onHeader: ANY,
 };
-export const LEASE_RULES: OptionRules<LeaseOption> = { ...KV_CALL_RULES, lease: ANY };
+export const LEASE_RULES: OptionRules<LeaseOption> = { ...KV_CALL_RULES, lease: LEASE };
 export const DELETE_RULES: OptionRules<DeleteOptions & Partial<PreviousOption>> = {
   ...KV_CALL_RULES,
   recursive: FLAG,
@@ -34,6 +39,7 @@ export const PUT_RULES: OptionRules<PutOptions & Partial<PreviousOption>> = {
   ifAbsent: FLAG,
   previous: FLAG,
 };
+export const EXPECTATION_RULES: Rules = { revision: ANY, value: ANY };
 export const REVISION_RULES: OptionRules<RevisionOptions> = { ...READ_RULES, revision: ANY };
 export const COUNT_RULES: OptionRules<CountOptions> = { ...REVISION_RULES, recursive: FLAG };
 export const WATCH_RULES: OptionRules<WatchOptions> = {
@@ -47,7 +53,7 @@ export const WATCH_RULES: OptionRules<WatchOptions> = {
   only: ANY,
   bookmarks: ANY,
   timeoutMs: ANY,
-  signal: ANY,
+  signal: SIGNAL,
 };
 export const LIST_RULES: OptionRules<ListOptions> = {
   ...COUNT_RULES,

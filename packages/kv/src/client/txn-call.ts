@@ -7,10 +7,10 @@ import {
   type TxnOperation,
   type TxnTarget,
 } from "../command/txn/txn-request.ts";
-import type { KvError } from "../errors.ts";
 import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { badKey, badLimit, badValue, malformed, rejection } from "./client-check.ts";
+import { badCompareFields, badOperationFields, badTxnFields } from "./field-check.ts";
 
 /** Encoded transactions. */
 export interface MadeTxns {
@@ -27,13 +27,13 @@ export function encodeMade(writer: ByteWriter, { bytes }: MadeTxns): void {
  * Encodes the transactions at call time, so the caller may reuse its value buffers. Then parses
  * them with the server's code, so client and server reject the same input.
  */
-export function makeTxns(txns: readonly Txn[], rules: KeyRules): MadeTxns | KvError {
+export function makeTxns(txns: readonly Txn[], rules: KeyRules): MadeTxns | Error {
   const keys: string[] = [];
   try {
     const error =
       txns.length > MAX_TXNS
         ? rejection(Rejection.batchTooLarge)
-        : firstError(txns, (txn) => checkTxn(txn, keys));
+        : firstError(txns, (txn) => badTxnFields(txn) ?? checkTxn(txn, keys));
     if (error !== null) {
       return error;
     }
@@ -49,24 +49,29 @@ export function makeTxns(txns: readonly Txn[], rules: KeyRules): MadeTxns | KvEr
 }
 
 /** Rejects input that cannot be encoded, or whose encoding would change its meaning. */
-function checkTxn(
-  { compare = [], success = [], failure = [] }: Txn,
-  keys: string[],
-): KvError | null {
+function checkTxn({ compare = [], success = [], failure = [] }: Txn, keys: string[]): Error | null {
   if (Math.max(compare.length, success.length, failure.length) > MAX_TXN_OPERATIONS) {
     return rejection(Rejection.tooManyOperations);
   }
   const badComparison = firstError(compare, (each) => {
     const key = firstKey(each);
     keys.push(key);
-    return badTarget(each) ?? ("value" in each ? badValue(key, each.value) : null);
+    return (
+      badCompareFields(each) ??
+      badTarget(each) ??
+      ("value" in each ? badValue(key, each.value) : null)
+    );
   });
   return (
-    badComparison ?? firstError([...success, ...failure], (each) => checkOperation(each, keys))
+    badComparison ??
+    firstError(
+      [...success, ...failure],
+      (each) => badOperationFields(each) ?? checkOperation(each, keys),
+    )
   );
 }
 
-function checkOperation(operation: TxnOperation, keys: string[]): KvError | null {
+function checkOperation(operation: TxnOperation, keys: string[]): Error | null {
   switch (operation.op) {
     case "txn":
       return checkTxn(operation, keys);
@@ -100,11 +105,11 @@ function firstKey(target: TxnTarget): string {
   return "from" in target ? target.from : target.prefix;
 }
 
-function badTarget(target: TxnTarget): KvError | null {
+function badTarget(target: TxnTarget): Error | null {
   return badKey(firstKey(target)) ?? badKey(("to" in target ? target.to : undefined) ?? "");
 }
 
-function firstError<T>(items: readonly T[], check: (item: T) => KvError | null): KvError | null {
+function firstError<T>(items: readonly T[], check: (item: T) => Error | null): Error | null {
   for (const item of items) {
     const error = check(item);
     if (error !== null) {

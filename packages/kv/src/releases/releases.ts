@@ -1,4 +1,4 @@
-import { isRecord, FLAG } from "@dt/codec/internal";
+import { isRecord, ANY, FLAG, type OptionRules } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
 import { malformed, rejection } from "../client/client-check.ts";
 import type { RevisionOptions } from "../client/client-options.ts";
@@ -19,7 +19,12 @@ import {
 import { conflictBetween } from "./records/conflict.ts";
 import { violationsOf } from "./schemas/json-schema.ts";
 import { movesBetween, UNASSIGNED, withRule } from "./records/assignment.ts";
-import { checkTarget, type Assignment, type CanaryTarget } from "./records/canary-rule.ts";
+import {
+  checkNewRule,
+  checkTarget,
+  type Assignment,
+  type CanaryTarget,
+} from "./records/canary-rule.ts";
 import { followersOf, listInstances } from "./instances/listed-instances.ts";
 import { makePreview, type Preview, type PublishProposal } from "./preview.ts";
 import { markInProfiles, otherSecrets } from "./values/profile-secrets.ts";
@@ -58,6 +63,14 @@ import { isReordered, type StoredValues } from "./values/stored-values.ts";
 /** The number of releases to retain. A release that is still assigned is also retained. */
 const KEPT_RELEASES = 100;
 const HISTORY_LIMIT = 100;
+
+const ASSIGN_RULES: OptionRules<AssignNote> = {
+  author: ANY,
+  onBehalfOf: ANY,
+  comment: ANY,
+  rolling: ANY,
+};
+const PUBLISH_RULES: OptionRules<PublishNote> = { ...ASSIGN_RULES, only: ANY, secrets: ANY };
 
 /** A key that a change depends on. The change is rejected if the key was modified after it was read. */
 type Precondition = "current" | "draft" | "policy";
@@ -152,6 +165,7 @@ export class Releases {
    * assigned release violates it. New secret keys are also marked in the namespaces directly below this one.
    */
   async setPolicy(seen: ReleaseState, change: Partial<Policy>): Promise<void> {
+    checker.checkOptions(change, { secrets: ANY, schema: ANY });
     const { secrets = seen.policy.secrets, schema = seen.policy.schema } = change;
     if (!Array.isArray(secrets) || !(schema === null || isRecord(schema))) {
       throw malformed("secrets must be an array of keys, and schema must be an object or null");
@@ -251,6 +265,8 @@ export class Releases {
     { release, rules }: Assignment,
     note: AssignNote,
   ): Promise<ReleaseChange> {
+    checker.checkOptions(note, ASSIGN_RULES);
+    rules.filter((rule) => seen.current?.rules.includes(rule) !== true).forEach(checkNewRule);
     rules.forEach(checkTarget);
     const valuesOf = this.#reader(seen);
     for (const number of [release, ...rules.map((rule) => rule.release)]) {
@@ -358,6 +374,7 @@ export class Releases {
     note: PublishNote,
     origin: Origin = {},
   ): Promise<PendingRelease> {
+    checker.checkOptions(note, PUBLISH_RULES);
     const values = given ?? seen.values;
     const preconditions: Precondition[] =
       given === undefined ? ["current", "draft", "policy"] : ["current", "policy"];

@@ -151,7 +151,7 @@ function* batchesOf(nodes: readonly StoredNode[]): Generator<StoredValue[]> {
 }
 
 async function putBatch(tree: KvClient, batch: readonly StoredValue[]): Promise<RejectedKey[]> {
-  const results = await tree.batchPut(batch);
+  const results = await tree.batchPut(batch.map(({ key, value }) => ({ key, value })));
   return results.flatMap((result: BatchPutResult, index) => {
     const key = batch[index]?.key ?? "";
     return result.isOk ? [] : [{ key, code: result.code }];

@@ -3,6 +3,7 @@ import type { ValueInput } from "../../command/key-field.ts";
 import type { TxnCompare } from "../../command/txn/txn-request.ts";
 import { KvError, checker } from "../../errors.ts";
 import type { KvClient } from "../kv-client.ts";
+import { SIGNAL } from "../option-rules.ts";
 import { LockQueue, type LockGrant } from "./lock-queue.ts";
 
 const TTL_MS = 10_000;
@@ -23,7 +24,7 @@ export async function acquireLock(
   name: string,
   options?: LockOptions,
 ): Promise<KvLock> {
-  checker.checkOptions(options, { ttlMs: ANY, signal: ANY, value: ANY });
+  checker.checkOptions(options, { ttlMs: ANY, signal: SIGNAL, value: ANY });
   const lock = await enter(kv, name, options, true);
   if (lock === null) {
     throw new Error("the wait for the lock ended without acquiring it");
@@ -37,7 +38,7 @@ export async function tryLock(
   name: string,
   options?: LockOptions,
 ): Promise<KvLock | null> {
-  checker.checkOptions(options, { ttlMs: ANY, signal: ANY, value: ANY });
+  checker.checkOptions(options, { ttlMs: ANY, signal: SIGNAL, value: ANY });
   return enter(kv, name, options, false);
 }
 

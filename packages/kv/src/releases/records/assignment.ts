@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { malformed } from "../../client/client-check.ts";
 import {
+  checkNewRule,
   checkTarget,
   matchesTraits,
   type Assignment,
@@ -57,6 +58,7 @@ function soleCanary({ rules }: Assignment): number {
 
 /** Puts a rule first, and drops the rules that it hides. */
 export function withRule({ release, rules }: Assignment, first: CanaryRule): Assignment {
+  checkNewRule(first);
   checkTarget(first);
   return { release, rules: reachable([first, ...rules]) };
 }

@@ -1,6 +1,8 @@
 import { createHash } from "node:crypto";
 import { hostname, networkInterfaces } from "node:os";
+import { ANY } from "@dt/codec/internal";
 import { malformed } from "../../client/client-check.ts";
+import { checker } from "../../errors.ts";
 
 /** An application instance that follows releases. */
 export interface Instance {
@@ -69,6 +71,11 @@ export function matchesTraits(
 export function positionOf(namespace: string, id: string): number {
   const hash = createHash("sha256").update(`${namespace}\u0000${id}`).digest();
   return (hash.readUInt32BE(0) / 0x1_0000_0000) * 100;
+}
+
+/** Throws for an unknown selector. Stored rules are exempt, because earlier versions stored such fields. */
+export function checkNewRule(rule: CanaryRule): void {
+  checker.checkOptions(rule, { labels: ANY, addresses: ANY, percent: ANY, release: ANY });
 }
 
 /** Throws if the target is empty or invalid, because it would select unintended instances. */

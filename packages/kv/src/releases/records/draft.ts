@@ -1,5 +1,7 @@
+import { ANY } from "@dt/codec/internal";
 import type { ValueInput } from "../../command/key-field.ts";
 import { badValue, malformed, rejection } from "../../client/client-check.ts";
+import { checker } from "../../errors.ts";
 import { checkKey } from "../../store/byte-key.ts";
 import {
   fromValueJson,
@@ -40,6 +42,7 @@ export interface DraftEntryJson {
 
 /** Throws if the edit is invalid. */
 export function toEntry(edit: DraftEdit, author: string, timeMs: number): DraftEntry {
+  checker.checkOptions<object>(edit, { op: ANY, key: ANY, value: ANY });
   const key = checkedKey(edit.key);
   switch (edit.op) {
     case "put": {

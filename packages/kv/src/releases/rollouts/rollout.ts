@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
-import { isCount } from "@dt/codec/internal";
+import { ANY, isCount } from "@dt/codec/internal";
 import { malformed } from "../../client/client-check.ts";
+import { checker } from "../../errors.ts";
 import {
   positionOf,
   resolveRelease,
@@ -51,8 +52,9 @@ export interface RollingAssignment extends Assignment {
 
 const MAX_WAVES = 100;
 
-/** Returns a rollout before its first wave. Throws DT_KV_REQUEST_MALFORMED. */
+/** Returns a rollout before its first wave. Throws DT_KV_OPTIONS or DT_KV_REQUEST_MALFORMED. */
 export function planRollout(release: number, options: RollingOptions): Rollout {
+  checker.checkOptions(options, { waves: ANY, healthyMs: ANY, timeoutMs: ANY, maxFailures: ANY });
   const { waves = [10, 50], healthyMs = 30_000, timeoutMs = 120_000, maxFailures = 0 } = options;
   const isRising = (percent: unknown, i: number): boolean =>
     typeof percent === "number" && percent > (waves[i - 1] ?? 0) && percent <= 100;
