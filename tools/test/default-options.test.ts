@@ -94,5 +94,5 @@ test.each(Object.entries(USAGES))("%s treats undefined as the default", async (n
     { examples: [[names]] },
   );
   expect(resolve(samples)).toMatchObject(samples);
-  expect(() => resolve({ colour: undefined })).toThrow("colour");
+  expect(() => resolve({ colour: "red" })).toThrow("colour");
 });

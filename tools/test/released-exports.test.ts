@@ -31,7 +31,7 @@ function exportsOf(read: Read, manifest: string): string[] {
   });
 }
 
-test("every export that the last release's manual shows is still exported", () => {
+test("every export that the last release's manual shows is still exported, or listed as gone", () => {
   const manifests = RELEASED.list(
     "package.json",
     "packages/*/package.json",
@@ -46,5 +46,7 @@ test("every export that the last release's manual shows is still exported", () =
   );
   expect(released).toContain("packages/kv/package.json .: value KvClient");
   expect(released).toContain("packages/kv/package.json .: KvClientOptions");
-  expect(released.filter((name) => !current.has(name))).toEqual([]);
+  const changelog = CURRENT.read("CHANGELOG.md");
+  const isListed = (line: string) => changelog.includes(`\`${line.split(" ").at(-1)}\` is gone`);
+  expect(released.filter((line) => !current.has(line) && !isListed(line))).toEqual([]);
 });

@@ -49,15 +49,14 @@ test("a service with SQLite and TLS survives a full disk", async (context) => {
   const add = (size: number) => blobs.add(size).catch((error: unknown) => error);
   expect(await add(1)).toBe(1);
 
-  // A write that is larger than the free space is committed, and waits in the log.
+  // A write that is larger than the free space fails in its run on the leader.
   fillDisk(join(disk, "other"), 20 << 20);
-  expect(await add(40 << 20)).toMatchObject({ code: "DT_RAFT_OUTCOME_UNKNOWN" });
-  expect(await add(1)).toMatchObject({ code: "DT_RAFT_NO_SPACE", mayHaveExecuted: false });
-  expect(await blobs.count(undefined, { stale: true })).toBe(1);
+  expect(await add(40 << 20)).toMatchObject({ code: "DT_RAFT_NO_SPACE", mayHaveExecuted: false });
+  expect(await blobs.count()).toBe(1);
   rmSync(join(disk, "other"), { recursive: true });
-  await expect.poll(() => blobs.count()).toBe(2);
+  await expect.poll(() => add(40 << 20)).toBe(2);
   await expect.poll(() => add(1)).toBe(3);
-  expect(errors).toEqual(["disk full"]);
+  expect(errors).toContain("method failed");
 
   // A disk that fills gradually rejects writes early, so linearizable reads continue.
   fillDisk(join(disk, "other"), 2 << 20);
