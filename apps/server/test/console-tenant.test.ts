@@ -6,6 +6,7 @@ import { readAudit } from "@dt/cluster/internal";
 import { acquireLock, KvClient, openSettings, Releases, type PublishNote } from "@dt/kv";
 import { ReleaseKeys } from "@dt/kv/internal";
 import { asJob, ConsumerGroups, MqClient } from "@dt/mq";
+import { MqConnection } from "@dt/mq/internal";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
@@ -433,13 +434,13 @@ test("the etcd store is browsed, watched and edited, and its history limits are 
 
 test("the jobs page checks the permissions on a queue's topic and on its dead-letter topic", async () => {
   const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
-  const mq = new MqClient(raft);
+  const mq = new MqConnection(raft);
   for (const name of ["shop.jobs", "shared", "foreign-dead"]) {
     await topics.create({ name });
     await mq.schedules(name).set("a", { name: "leap-day", cron: "0 0 29 2 *" });
   }
   await acl.grant("shop", "read", "shared", "topics");
-  await mq.queue("shared", "q").configure({ concurrency: 1 });
+  await mq.topic("shared").queue("q").configure({ concurrency: 1 });
   await using producer = mq.producer();
   await producer.send("shop.jobs", "a");
   const worker = mq.worker("q", "shop.jobs", {
@@ -491,8 +492,8 @@ test("dead jobs are searched and removed, a running job is canceled, and a finis
   const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   await topics.create({ name: "shop.mail" });
   await topics.create({ name: "shop.dead" });
-  const mq = new MqClient(raft);
-  await mq.queue("shop.mail", "q").configure({ keepFinishedMs: 3_600_000 });
+  const mq = new MqConnection(raft);
+  await mq.topic("shop.mail").queue("q").configure({ keepFinishedMs: 3_600_000 });
   await using producer = mq.producer();
   const dead = Array.from({ length: 27 }, (_, at) => `dead-${at}`);
   await producer.sendBatch(

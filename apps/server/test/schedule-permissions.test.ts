@@ -52,8 +52,8 @@ test("looking up jobs needs read, canceling them write, and configuring their qu
     await own.cancel("done");
     const queue = bob.topic(topic).queue("main");
     const calls: Promise<unknown>[] = [
-      queue.getAny("done").then((job) => job?.state),
-      queue.listAny("failed").then(({ jobs }) => jobs.length),
+      queue.get("done").then((job) => job?.state),
+      queue.list("failed").then(({ jobs }) => jobs.length),
       queue.cancel("open"),
       queue.configure({ keepFinishedMs: 7_200_000 }).then(() => "set"),
     ];

@@ -271,7 +271,7 @@ test("a handle reaches its own job or none", async () => {
   await restore();
   const added = await queue.send("new");
   for (const job of handles) {
-    expect(await queue.getAny(job)).toBeNull();
+    expect(await queue.get(job)).toBeNull();
     for (const change of ["runNow", "retry", "cancel", "remove"] as const) {
       expect(await queue[change](job)).toBe(false);
     }

@@ -55,7 +55,7 @@ test("another client receives a job's progress and result", async () => {
   });
   const job = await queue.send("four", { keepResult: true });
   await using other = await connect(broker.endpoints, { timeoutMs: 60_000 });
-  const handle = other.queue(queue.topic, "q");
+  const handle = other.topic(queue.topic).queue("q");
   expect(await handle.result(job, { onProgress: seen.resolve })).toEqual({ length: 4 });
   expect(await seen.promise).toEqual({ percent: 50 });
   expect(await handle.result(job)).toEqual({ length: 4 });

@@ -47,6 +47,12 @@ export const BREAKS: readonly Break[] = [
     replace: "",
     step: "Remove the options of `importDatabase`.",
   },
+  ...["docs/guides/coming-from-bullmq.md", "docs/guides/jobs.md"].map((page) => ({
+    page,
+    find: "queue.getAny(",
+    replace: "queue.get(",
+    step: "Rename `getAny` to `get`",
+  })),
 ];
 
 /** Returns the source with the edits. Throws for an edit that does not apply, or that the changelog lacks. */

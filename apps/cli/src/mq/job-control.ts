@@ -1,4 +1,4 @@
-import type { JobQueue, JobRef, AnyJobState, QueueSendOptions } from "@dt/mq";
+import type { JobQueue, JobRef, JobState, QueueSendOptions } from "@dt/mq";
 import {
   ANY_JOB_STATES,
   formatJobRef,
@@ -32,7 +32,7 @@ interface AddOptions extends JobOptions, Pick<QueueSendOptions, "id" | "tag" | "
 }
 
 interface ListOptions extends JobOptions {
-  readonly state: AnyJobState;
+  readonly state: JobState;
   readonly count: number;
   readonly cursor?: string;
 }
@@ -87,7 +87,7 @@ export function registerJobControl(job: Command, context: CliContext): void {
     .action((topic: string, ref: JobRef, options: JobOptions) =>
       withMq(context, options, true, async (mq) => {
         await checkQueue(mq, topic, options.queue);
-        await printResult(context, mq.queue(topic, options.queue), ref, options);
+        await printResult(context, mq.topic(topic).queue(options.queue), ref, options);
       }),
     );
   for (const [name, method, outcome, description] of CHANGES) {
@@ -112,7 +112,9 @@ export function registerJobControl(job: Command, context: CliContext): void {
           }
           const text = typeof wanted === "string" ? wanted : formatJobRef(wanted);
           if (
-            !(await withMq(context, options, false, (mq) => mq.queue(topic, queue)[method](wanted)))
+            !(await withMq(context, options, false, (mq) =>
+              mq.topic(topic).queue(queue)[method](wanted),
+            ))
           ) {
             throw noJob(
               `job ${JSON.stringify(text)} is ${method === "cancel" ? "" : "running, "}finished or unknown`,
@@ -206,13 +208,15 @@ async function listJobs(context: CliContext, topic: string, options: ListOptions
   const { jobs, cursor } = await withMq(context, options, true, async (mq) => {
     await checkQueue(mq, topic, options.queue);
     return mq
-      .queue(topic, options.queue)
-      .listAny(options.state, { limit: options.count, cursor: options.cursor });
+      .topic(topic)
+      .queue(options.queue)
+      .list(options.state, { limit: options.count, cursor: options.cursor });
   });
   if (options.output === "json") {
     const listed = jobs.map((job) => ({
       position: formatJobRef(job),
       ...job,
+      value: undefined,
       message: messageJson(job.message),
     }));
     await print(stdout, formatJson({ jobs: listed, cursor }));

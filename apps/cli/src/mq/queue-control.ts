@@ -36,7 +36,7 @@ export function registerQueueControl(
       .argument("<queue>", "queue name")
       .action(async (topic: string, queueName: string, options: T) => {
         const status = await withMq(context, options, change === undefined, async (mq) => {
-          const queue = mq.queue(topic, queueName);
+          const queue = mq.topic(topic).queue(queueName);
           if (name !== "set") {
             await checkQueue(mq, topic, queueName, change !== undefined);
           }
@@ -80,7 +80,7 @@ export function registerQueueControl(
     .action(async (topic: string, queue: string, options: DrainOptions) => {
       const count = await withMq(context, options, false, async (mq) => {
         await checkQueue(mq, topic, queue, true);
-        return mq.queue(topic, queue).drain(options.state);
+        return mq.topic(topic).queue(queue).drain(options.state);
       });
       await printOutput(
         context,

@@ -1,4 +1,5 @@
-import { MqClient } from "@dt/mq";
+import type { MqClient } from "@dt/mq";
+import { MqConnection } from "@dt/mq/internal";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
@@ -8,9 +9,9 @@ export function withMq<T>(
   context: CliContext,
   options: ConnectOptions,
   isRead: boolean,
-  use: (mq: MqClient) => Promise<T>,
+  use: (mq: MqConnection) => Promise<T>,
 ): Promise<T> {
-  return withClient(context, options, (raft) => use(new MqClient(raft)), { isRead });
+  return withClient(context, options, (raft) => use(new MqConnection(raft)), { isRead });
 }
 
 /**

@@ -58,7 +58,7 @@ export async function readLevel4(cluster: Cluster): Promise<unknown> {
     const queue = mq.topic<string>(`history-${round}`).queue("index");
     const jobs: unknown[] = [];
     for (const state of STATES) {
-      for (const { value, tries, lastError, result, durationMs } of (await queue.listAny(state))
+      for (const { value, tries, lastError, result, durationMs } of (await queue.list(state))
         .jobs) {
         jobs.push({ state, value, tries, lastError, result, durationMs });
       }
@@ -74,7 +74,7 @@ export async function readLevel4(cluster: Cluster): Promise<unknown> {
     rounds.push({
       status: await queue.status(),
       jobs,
-      byId: (await queue.getAny("done"))?.state,
+      byId: (await queue.get("done"))?.state,
       schedules,
     });
   }

@@ -4,7 +4,8 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { acquireLock, KvClient, openSettings, Releases } from "@dt/kv";
-import { asJob, MqClient } from "@dt/mq";
+import { asJob } from "@dt/mq";
+import { MqConnection } from "@dt/mq/internal";
 import { RaftClient } from "@dt/raft";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { chromium, type Page } from "playwright-core";
@@ -37,7 +38,7 @@ const cluster = await startCluster({
 });
 const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
 const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
-const mq = new MqClient(raft);
+const mq = new MqConnection(raft);
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
 try {
   const page = await browser.newPage({ viewport: SIZE });
@@ -203,7 +204,7 @@ async function work(): Promise<void> {
     }
   };
   const readers = [read("billing", 1), read("mail", 60)];
-  await mq.queue("orders", "invoices").configure({ keepFinishedMs: 3_600_000 });
+  await mq.topic("orders").queue("invoices").configure({ keepFinishedMs: 3_600_000 });
   const worker = mq.worker("invoices", "orders");
   stop.addEventListener("abort", () => void worker.close());
   readers.push(worker.run(({ offset }) => sleep(150 + ((offset * 137) % 500))));
@@ -222,7 +223,7 @@ async function failJobs(): Promise<void> {
   for (const name of ["mail", "mail-dead"]) {
     await new TopicAdmin(raft).create({ name });
   }
-  await mq.queue("mail", "mailer").configure({ keepFinishedMs: 3_600_000 });
+  await mq.topic("mail").queue("mailer").configure({ keepFinishedMs: 3_600_000 });
   await using producer = mq.producer();
   const jobs = ["ann", "dora", "ben", "cleo", "emil", "finn"].map((name) =>
     asJob(JSON.stringify({ to: `${name}@example.com`, template: "welcome" }), {

@@ -54,7 +54,7 @@ export class MqConnection extends MqClient implements AsyncDisposable {
   readonly #senders = new Map<string, TypedSender>();
   #isClosed = false;
 
-  constructor(raft: RaftClient, options: MqClientOptions) {
+  constructor(raft: RaftClient, options: MqClientOptions = {}) {
     super(raft, options);
     this.raft = raft;
   }

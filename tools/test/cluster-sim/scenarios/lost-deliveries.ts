@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, MqClient, type Job, type ReceivedMessage, type Worker } from "@dt/mq";
+import { connect, type Job, type ReceivedMessage, type Worker } from "@dt/mq";
+import { MqConnection } from "@dt/mq/internal";
 import { RaftClient } from "@dt/raft";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
@@ -41,7 +42,7 @@ function afterLostDelivery(fault: (lost: LostDelivery) => unknown): Scenarios[st
       await sleep([8000, 500][offset] ?? 0);
     };
     const startWorker = (): Worker => {
-      const client = new MqClient(new RaftClient({ endpoints, timeoutMs: 5000 }));
+      const client = new MqConnection(new RaftClient({ endpoints, timeoutMs: 5000 }));
       const worker = client.worker("main", "jobs", { onError: () => {} });
       void worker.run(handle, { concurrency: 2 });
       return worker;
@@ -114,7 +115,7 @@ export const SCENARIOS: Scenarios = {
     const job = await queue.send(21, { keepResult: true });
     const waiter = await connect(cluster.endpoints);
     await Promise.all(cluster.nodes.map((node) => node.stop()));
-    const result = waiter.queue("jobs", "double").result(job);
+    const result = waiter.topic("jobs").queue("double").result(job);
     await sleep(40_000);
     await Promise.all(cluster.nodes.map((node) => node.start()));
     void queue.worker({ onError() {} }).run(({ value }) => 2 * value);

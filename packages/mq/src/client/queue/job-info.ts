@@ -6,13 +6,13 @@ import { isHistoryName } from "../../history.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { DeadLetter } from "../worker/dead-letter.ts";
 
-/** A job is `waiting` from its due time until a worker takes it, and `dead` while it is in the dead-letter topic. */
-export type JobState = JobStatus["state"] | "dead";
+/**
+ * A job is `waiting` from its due time until a worker takes it, and `dead` while it is in the dead-letter topic. A queue
+ * with `keepFinishedMs` also has jobs that are `completed`, `failed` or `canceled`. A dead job is `failed` too.
+ */
+export type JobState = JobStatus["state"] | "dead" | FinishedState;
 
-/** A queue with `keepFinishedMs` also has jobs that are `completed`, `failed` or `canceled`. A dead job is `failed` too. */
-export type AnyJobState = JobState | FinishedState;
-
-export const ANY_JOB_STATES: readonly AnyJobState[] = [...JOB_STATES, "dead", ...FINISHED_STATES];
+export const ANY_JOB_STATES: readonly JobState[] = [...JOB_STATES, "dead", ...FINISHED_STATES];
 
 /** Identifies a job by the position of its message. It is plain JSON, so another process can use it. */
 export interface JobRef extends Delivery {
@@ -26,7 +26,7 @@ export interface JobRef extends Delivery {
   readonly history?: string | undefined;
 }
 
-/** A job that is unfinished or dead. */
+/** A job in any state. */
 export interface JobInfo extends JobRef {
   readonly state: JobState;
   /** A dead job that was sent without an id has a generated one. */
@@ -42,11 +42,6 @@ export interface JobInfo extends JobRef {
   readonly progress: unknown;
   /** For a dead job, its message in the dead-letter topic. */
   readonly message: ReceivedMessage;
-}
-
-/** A job that may have finished. */
-export type AnyJobInfo<Info extends JobInfo = JobInfo> = Omit<Info, "state"> & {
-  readonly state: AnyJobState;
   /** What the handler of a completed job has returned, if the job was sent with `keepResult`. */
   readonly result?: unknown;
   /**
@@ -54,9 +49,9 @@ export type AnyJobInfo<Info extends JobInfo = JobInfo> = Omit<Info, "state"> & {
    * It is missing if the partition's leader changed in between.
    */
   readonly durationMs?: number;
-};
+}
 
-export function listedInfo(job: ListedJob, message: ReceivedMessage): AnyJobInfo {
+export function listedInfo(job: ListedJob, message: ReceivedMessage): JobInfo {
   const { state, tries, dueMs, lastError } = job;
   const { partition, offset, headers } = message;
   return {

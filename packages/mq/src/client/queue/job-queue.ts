@@ -28,12 +28,11 @@ import { isOutage } from "../outage.ts";
 import { JOB_ID, type QueueJobs } from "../queue-jobs.ts";
 import { JobHistory, nameOf, partitionsOf, positionOf } from "./job-history.ts";
 import {
+  ANY_JOB_STATES,
   deadInfo,
   historyOf,
   parseNote,
   listedInfo,
-  type AnyJobInfo,
-  type AnyJobState,
   type JobInfo,
   type JobRef,
   type JobState,
@@ -58,8 +57,8 @@ export interface QueueOptions {
   readonly strictHandles?: boolean | undefined;
 }
 
-/** The settings of a queue and its unfinished jobs by state. A delayed job counts as waiting until a worker's request has passed it. */
-export interface QueueStatus extends QueueSettings {
+/** The settings of a queue and its jobs by state. Finished jobs count while the queue keeps them. */
+export interface QueueStatus extends QueueSettings, Readonly<CountDetails> {
   /** True if every partition is paused. */
   readonly isPaused: boolean;
   readonly deadLetterTopic: string | null;
@@ -134,7 +133,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   readonly #calls: QueueCalls;
   readonly #history: JobHistory;
   readonly #deadLetterTopic: string | null;
-  readonly #complete: (job: AnyJobInfo) => AnyJobInfo<Info> | Promise<AnyJobInfo<Info>>;
+  readonly #complete: (job: JobInfo) => Info | Promise<Info>;
 
   /** The check of the name that all calls of `result` share. */
   #checked: Promise<unknown> | null = null;
@@ -142,7 +141,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   constructor(
     parts: QueueParts,
     options: QueueOptions,
-    complete: (job: AnyJobInfo) => AnyJobInfo<Info> | Promise<AnyJobInfo<Info>>,
+    complete: (job: JobInfo) => Info | Promise<Info>,
   ) {
     const { topic, queue } = parts.calls;
     this.topic = topic;
@@ -162,21 +161,21 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** Returns the queue's settings and its numbers of jobs. */
   async status(): Promise<QueueStatus> {
-    return this.#sum(await this.#askStatus({}));
-  }
-
-  /**
-   * Like `status`, but the leaders read the due times of new messages. It is for the console, and can change in any release.
-   * @internal
-   */
-  async detailedStatus(): Promise<QueueStatus & CountDetails> {
     const all = await this.#askStatus({ isDetailed: true });
-    const sum = { completed: 0, failed: 0, canceled: 0, isExact: true };
-    for (const { details } of all) {
-      FINISHED_STATES.forEach((state) => (sum[state] += details?.[state] ?? 0));
-      sum.isExact &&= details?.isExact === true;
+    const counts = { waiting: 0, delayed: 0, running: 0, retrying: 0 };
+    const details = { completed: 0, failed: 0, canceled: 0, isExact: true };
+    for (const each of all) {
+      JOB_STATES.forEach((state) => (counts[state] += each.counts[state]));
+      FINISHED_STATES.forEach((state) => (details[state] += each.details?.[state] ?? 0));
+      details.isExact &&= each.details?.isExact === true;
     }
-    return { ...this.#sum(all), ...sum };
+    return {
+      ...limitsOf(required(all[0], "the status of partition 0").settings),
+      isPaused: all.every(({ settings }) => settings.isPaused),
+      deadLetterTopic: this.#deadLetterTopic ?? deadLetterTopicOf(all),
+      ...counts,
+      ...details,
+    };
   }
 
   async #askStatus(wanted: { readonly isDetailed?: boolean }): Promise<QueueReply<"status">[]> {
@@ -184,34 +183,12 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     return Promise.all(groupIds.map((id) => this.#calls.call(id, "status", wanted)));
   }
 
-  #sum(all: readonly QueueReply<"status">[]): QueueStatus {
-    const counts = { waiting: 0, delayed: 0, running: 0, retrying: 0 };
-    let deadLetterTopic = this.#deadLetterTopic;
-    for (const each of all) {
-      JOB_STATES.forEach((state) => (counts[state] += each.counts[state]));
-      deadLetterTopic ??= each.settings.deadLetterTopic;
-    }
-    const isPaused = all.every(({ settings }) => settings.isPaused);
-    const { settings } = required(all[0], "the status of partition 0");
-    return { ...limitsOf(settings), isPaused, deadLetterTopic, ...counts };
-  }
-
-  /** Returns a page of the jobs in a state. It is no snapshot: jobs change their state while it is read. */
+  /**
+   * Returns a page of the jobs in a state. It is no snapshot: jobs change their state while it is read.
+   * Finished jobs need the setting `keepFinishedMs`.
+   */
   async list(state: JobState, options: ListJobsOptions = {}): Promise<JobPage<Info>> {
-    const problems: string[] = [];
-    if (!is.oneOf(...JOB_STATES, "dead")(state, "state", problems)) {
-      checker.reject([...problems, "for finished jobs, use listAny"]);
-    }
-    return (await this.listAny(state, options)) as JobPage<Info>;
-  }
-
-  // It is no overload, because a loop that passes one result to the next call of an overloaded method does not compile (TS7022).
-  /** Like `list`, but also for the finished jobs of a queue with `keepFinishedMs`. */
-  async listAny(
-    state: AnyJobState,
-    options: ListJobsOptions = {},
-  ): Promise<JobPage<AnyJobInfo<Info>>> {
-    checker.check({ state }, { state: is.oneOf(...JOB_STATES, "dead", ...FINISHED_STATES) });
+    checker.check({ state }, { state: is.oneOf(...ANY_JOB_STATES) });
     const defaults = { limit: 100, cursor: null as string | null };
     const { limit, cursor } = resolveOptions(options, defaults, LIST_RULES);
     const page = await (isFinished(state)
@@ -222,14 +199,14 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   async #listInOrder(
-    state: JobState,
+    state: Exclude<JobState, FinishedState>,
     limit: number,
     cursor: string | null,
-  ): Promise<JobPage<AnyJobInfo>> {
+  ): Promise<JobPage> {
     let [partition = 0, offset = 0] = cursor?.split("/").map(Number) ?? [];
     const topic = state === "dead" ? await this.#findDeadLetterTopic() : this.topic;
     const { length } = topic === null ? [] : await this.#calls.groupIds(topic);
-    const jobs: AnyJobInfo[] = [];
+    const jobs: JobInfo[] = [];
     while (topic !== null && partition < length && jobs.length < limit) {
       const left = limit - jobs.length;
       const page = await (state === "dead"
@@ -246,16 +223,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   /**
-   * Returns an unfinished job. With `deadLetter`, it returns a dead job. Returns null if
-   * there is none. Of several unfinished jobs with an id, it returns the oldest.
+   * Returns a job in any state, or null. A finished job needs the setting `keepFinishedMs`. An id names the oldest
+   * unfinished job that has it, or else the one that finished last.
    */
   async get(job: JobRef | string): Promise<Info | null> {
-    const found = await this.#withRef(job, (ref) => this.#find(ref));
-    return found && ((await this.#complete(found)) as Info);
-  }
-
-  /** Like `get`, but returns a finished job if there is no unfinished one. That needs the setting `keepFinishedMs`. */
-  async getAny(job: JobRef | string): Promise<AnyJobInfo<Info> | null> {
     let found = await this.#withRef(job, (ref) => this.#find(ref));
     if (found === null && (typeof job === "string" || job.deadLetter === undefined)) {
       found = await this.#history.find(job);
@@ -499,7 +470,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     return offsetsFrom(history, groupId, histories, this.#calls.isStrict)(offset) !== offset;
   }
 
-  async #find(job: JobRef): Promise<AnyJobInfo | null> {
+  async #find(job: JobRef): Promise<JobInfo | null> {
     const { partition, offset, deadLetter } = job;
     if (deadLetter === undefined) {
       const span = { states: JOB_STATES, ...positionOf(job), endOffset: offset + 1 };
@@ -513,7 +484,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   async #findDeadLetterTopic(): Promise<string | null> {
-    return this.#deadLetterTopic ?? (await this.status()).deadLetterTopic;
+    return this.#deadLetterTopic ?? deadLetterTopicOf(await this.#askStatus({}));
   }
 
   async #listUnfinished(partition: number, span: JobSpan, limit: number): Promise<PartitionPage> {
@@ -531,7 +502,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     };
   }
 
-  #toInfo(partition: number, job: ListedJob): AnyJobInfo {
+  #toInfo(partition: number, job: ListedJob): JobInfo {
     const source = { topic: this.topic, partition };
     const [message] = new MessageReader(source, job.batch, job.offset, this.#parts.codecs).next();
     if (message === undefined) {
@@ -541,7 +512,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   async #listDead(topic: string, span: DeadSpan, limit: number): Promise<PartitionPage> {
-    const jobs: AnyJobInfo[] = [];
+    const jobs: JobInfo[] = [];
     const filter = { ...span, fromTopic: this.topic, queue: this.name };
     const { groupId, histories } = await this.#parts.deadLetters.historiesOf(topic, span.partition);
     const history = historyName(groupId, historyTermOf(histories));
@@ -557,15 +528,19 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 type DeadSpan = DeadLetterFilter & { readonly partition: number };
 
 interface PartitionPage {
-  readonly jobs: readonly AnyJobInfo[];
+  readonly jobs: readonly JobInfo[];
   readonly nextOffset: number | null;
+}
+
+function deadLetterTopicOf(all: readonly QueueReply<"status">[]): string | null {
+  return all.map(({ settings }) => settings.deadLetterTopic).find((name) => name !== null) ?? null;
 }
 
 function spanOf({ partition, offset }: Delivery): DeadSpan {
   return { partition, startOffset: offset, endOffset: offset + 1 };
 }
 
-function isFinished(state: AnyJobState): state is FinishedState {
+function isFinished(state: JobState): state is FinishedState {
   return FINISHED_STATES.some((each) => each === state);
 }
 

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { TOPIC_SPACE, type NodeClient } from "@dt/cluster/internal";
-import { MqClient, MqError } from "@dt/mq";
+import { MqError } from "@dt/mq";
+import { MqConnection } from "@dt/mq/internal";
 import { TopicAdmin } from "@dt/mq/broker";
 import { jsonResponse } from "../../response.ts";
 import type { Route } from "../../route.ts";
@@ -16,7 +17,7 @@ export function jobRoute(client: NodeClient, admission: Admission): Route {
   const accessOf = async (request: IncomingMessage, isChange: boolean): Promise<JobAccess> => {
     const user = await admission.admit(request);
     return {
-      mq: new MqClient((isChange ? client.onBehalfOf(user.caller) : client).raft),
+      mq: new MqConnection((isChange ? client.onBehalfOf(user.caller) : client).raft),
       deadJobs,
       may: (right, topic) => user.may(right, topic, TOPIC_SPACE),
       check: (right, topic) => checkTopic(user, right, topic),

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { is, OptionChecker } from "@dt/codec/internal";
-import { MqError, type MqClient } from "@dt/mq";
+import { MqError, type MqConnection } from "@dt/mq";
 import { failureOf } from "../../error-response.ts";
 import { HostGuard } from "../../host-guard.ts";
 import { HttpError } from "../../http-error.ts";
@@ -26,7 +26,7 @@ const checker = new OptionChecker((problems) => new MqError({ code: "DT_MQ_OPTIO
  * visitor has the permissions of `mq`, so put it behind the application's own. It rejects requests from other sites. Throws DT_MQ_OPTIONS.
  */
 export function jobsPage(
-  mq: MqClient,
+  mq: MqConnection,
   options: JobsPageOptions = {},
 ): (request: IncomingMessage, response: ServerResponse) => void {
   const { readOnly, allowedHosts } = checker.resolve(options, DEFAULTS, RULES);
@@ -75,7 +75,7 @@ export function jobsPage(
   };
 }
 
-function accessOf(mq: MqClient, readOnly: boolean): JobAccess {
+function accessOf(mq: MqConnection, readOnly: boolean): JobAccess {
   return {
     mq,
     deadJobs: new DeadJobs(),
