@@ -24,6 +24,8 @@ it("shows the lag of consumer groups and seeks them to other offsets", async () 
   expect(described.stdout).toMatch(/^orders +0 +0 +0 +0 +-$/mu);
   expect(described.stdout).toMatch(/^orders +1 +2 +5 +3 +-$/mu);
   expect((await dt("group", "list")).stdout).toMatch(/^billing +0 +2 +3$/mu);
+  await dt("topic", "trim", "orders", "--partition", "1", "--before", "4");
+  expect((await dt("group", "list")).stdout).toMatch(/^billing +0 +2 +1$/mu);
   const listed = JSON.parse((await dt("group", "list", "-o", "json")).stdout) as object[];
   expect(listed).toMatchObject([{ group: "billing", members: 0 }]);
   expect((await dt("group", "describe", "none")).stderr).toContain("DT_MQ_GROUP_UNKNOWN");

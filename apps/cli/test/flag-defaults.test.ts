@@ -171,12 +171,19 @@ it("export includes leased keys with a flag", async () => {
   expect(await json("kv export - --prefix services/a -o json --include-leased")).toBe("10.0.0.7");
 });
 
-it("produce sends empty lines, except with a flag or as JSON", async () => {
+it("produce --id stores nothing if the input has several messages", async () => {
+  await run("mq topic create ids");
+  const env = { DT_ENDPOINTS: cluster.endpoints };
+  const { stderr } = await dt(["mq", "produce", "ids", "--id", "a"], { env, stdin: "a\nb\n" });
+  expect(stderr).toContain("--id identifies one message");
+  await run("mq produce ids --id a", "c\n\n");
+  expect((await run("mq consume ids")).stdout).toBe("c\n");
+});
+
+it("produce skips empty lines, except with a flag", async () => {
   await run("mq topic create lines");
-  expect((await run("mq produce lines", "a\n\n\nb\n")).stderr).toMatch(
-    /^[^\n]*--skip-empty-lines[^\n]*\n$/u,
-  );
-  await run("mq produce lines --skip-empty-lines", "\nc\n\n");
+  await run("mq produce lines --no-skip-empty-lines", "a\n\n\nb\n");
+  await run("mq produce lines", "\nc\n\n");
   await run("mq produce lines --format json", '\n{"value":"d"}\n\n');
   expect((await run("mq consume lines")).stdout).toBe("a\n\n\nb\nc\nd\n");
 });

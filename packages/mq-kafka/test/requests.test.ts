@@ -442,6 +442,14 @@ test("a restarted static leader keeps its generation and assignment, and fences 
   ]).toEqual([[], [82]]);
 });
 
+test("advertises and rejects the new group protocol, so that its clients fail or fall back", async () => {
+  expect(all(await send("apiVersions", {}, 0), "apiKey")).toContain(68);
+  expect(await send("consumerGroupHeartbeat", { groupId: "g", memberId: "m" })).toMatchObject({
+    errorCode: 35,
+    errorMessage: expect.stringContaining("group.protocol=classic") as unknown,
+  });
+});
+
 test("describes the members of a native group", async () => {
   const consumer = new MqClient(brokers.raft).group("native", "orders");
   const running = consumer.run(() => {});

@@ -83,7 +83,7 @@ export type MqFault =
   /**
    * The codec or schema of a typed topic rejected a value. For a received message, the fault has its
    * position.
-   * Remedy: Check `fault.problems`. For a received message, `fault` also has its `partition` and `offset`.
+   * Remedy: Check `fault.problems`. A consumer or group stays at that message: update its schema, or skip it with `onUnreadable` or `dt mq seek`.
    */
   | {
       readonly code: "DT_MQ_VALUE_INVALID";
@@ -91,12 +91,8 @@ export type MqFault =
       readonly problems: readonly string[];
       readonly partition?: number;
       readonly offset?: number;
+      readonly nextOffset?: number;
     }
-  /**
-   * A schedule has sent occurrences early, because a clock is or was ahead.
-   * Remedy: Fix the clock. The schedule continues after those occurrences.
-   */
-  | { readonly code: "DT_MQ_CLOCK"; readonly reason: string }
   /**
    * The topic has work queues, but not this one. Nothing was changed.
    * Remedy: Check `dt mq queue list`, or create the queue with `configure({})`.

@@ -297,7 +297,7 @@ describe("a consumer group", () => {
     const patient = { ...QUICK, sessionTimeoutMs: 3_600_000 };
     const other = follow([], mq, patient);
     const first: string[] = [];
-    const till = follow(first, mq, { ...patient, commitEveryMs: 0, instanceId: "till" });
+    const till = follow(first, mq, { ...patient, commitEveryMs: 3_600_000, instanceId: "till" });
     await until(() => other.positions().length === 2 && till.positions().length === 2);
     const positionsOf = (member: GroupConsumer): string[] =>
       member.positions().map(({ partition, offset }) => `${partition} at ${offset}`);
@@ -376,7 +376,7 @@ describe("a consumer group", () => {
     expect(await member.commit()).toEqual([rejected]);
     const groups = new ConsumerGroups(cluster.client, { groupId: GROUPS[0] as number });
     const { partitions } = await groups.describe("billing");
-    expect(partitions.find((each) => each.partition === partition)?.offset).toBeNull();
+    expect(partitions.find((each) => each.partition === partition)?.offset).toBe(0);
   });
 
   it("is deleted after it has been unused for forgetAfterMs", async () => {

@@ -5,7 +5,7 @@ import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { addBroker, offlineQueue } from "../src/broker/index.ts";
-import { connect, type ConsumerOptions } from "../src/index.ts";
+import { connect } from "../src/index.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
@@ -29,18 +29,14 @@ async function start() {
   await mq.createTopic("dead", { replicas: 3 });
   await mq.createTopic("t", { replicas: 3 });
   const queue = mq.topic<number>("t").queue("q");
-  const follow = (options: ConsumerOptions) => {
-    const texts: string[] = [];
-    const consumer = mq.consumer("t", { onError() {}, from: "earliest", ...options });
-    const run = (): Promise<void> =>
-      consumer
-        .run((message) => void texts.push(message.text()))
-        .catch((error) => (error.code === "DT_MQ_OFFSET_AHEAD" ? run() : undefined));
-    void run();
-    onTestFinished(() => consumer.close());
-    return texts;
-  };
-  const seen = follow({});
+  const seen: string[] = [];
+  const consumer = mq.consumer("t", { onError() {}, from: "earliest" });
+  const follow = (): Promise<void> =>
+    consumer
+      .run((message) => void seen.push(message.text()))
+      .catch((error) => (error.code === "DT_MQ_OFFSET_AHEAD" ? follow() : undefined));
+  void follow();
+  onTestFinished(() => consumer.close());
   const kept = await queue.send(1);
   const { partitions, topics } = survivor.services;
   const groupId = await until(() => topics.find("t")?.groupIds[0]);
@@ -51,7 +47,7 @@ async function start() {
     return open(1);
   };
   const strict = mq.topic<number>("t").queue("q", { strictHandles: true });
-  return { members, survivor, others, open, recover, follow, strict, queue, groupId, seen, kept };
+  return { members, survivor, others, open, recover, strict, queue, groupId, seen, kept };
 }
 
 test("a recovery moves a running consumer back and ends the handles of lost jobs", async () => {
@@ -73,9 +69,8 @@ test.for([
 ] as const)(
   "a former leader that is recovered %s delivers its uncommitted job, which no strict handle names",
   async ([, restarts]) => {
-    const { members, survivor, others, open, recover, follow, strict, queue, groupId, seen, kept } =
+    const { members, survivor, others, open, recover, strict, queue, groupId, seen, kept } =
       await start();
-    const strictlySeen = follow({ strictPositions: true });
     const partition = survivor.raft.group(groupId)!;
     const leader = others.map(({ raft }) => raft.group(groupId)).find((each) => each?.isLeader);
     await leader?.transferLeadership(1);
@@ -92,7 +87,7 @@ test.for([
 
     const majority = await Promise.all([open(2), open(3)]);
     const lost = await queue.send(4);
-    await until(() => seen.length === 3 && strictlySeen.length === 3);
+    await until(() => seen.length === 3);
     await Promise.all(majority.map((node) => node.close()));
     if (restarts) {
       const node = await open(1);
@@ -107,9 +102,7 @@ test.for([
     // The surviving job has an equal handle if its sender received a response.
     expect(await queue.get(lost)).toMatchObject({ value: 3 });
     await queue.send(5);
-    await expect.poll(() => strictlySeen).toEqual(["1", "2", "4", "3", "5"]);
-    // Without the option, a position never moves below the first new message.
-    await expect.poll(() => seen).toEqual(["1", "2", "4", "5"]);
+    await expect.poll(() => seen).toEqual(["1", "2", "4", "3", "5"]);
   },
 );
 

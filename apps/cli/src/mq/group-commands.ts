@@ -56,7 +56,7 @@ async function listGroups(context: CliContext, options: AdminCommandOptions): Pr
     group,
     members,
     partitions.length,
-    lagOf(partitions),
+    totalLag(partitions),
   ]);
   await printOutput(context, options, groups, () =>
     formatTable(["group", "members", "partitions", "lag"], rows),
@@ -105,7 +105,6 @@ async function seek(
   );
 }
 
-/** Sums the lag of the partitions that the group has read. */
-function lagOf(partitions: GroupOverview["partitions"]): number {
+function totalLag(partitions: GroupOverview["partitions"]): number {
   return partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
 }

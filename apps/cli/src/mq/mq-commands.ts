@@ -49,13 +49,17 @@ export function registerMqCommands(program: Command, context: CliContext): void 
         .choices([...INPUT_FORMATS])
         .default("lines"),
     )
-    .option("--skip-empty-lines", "send no message for an empty line, as with --format json", false)
+    .option("--skip-empty-lines", "send no message for an empty line", true)
+    .option("--no-skip-empty-lines", "with --format lines, send an empty message for an empty line")
     .option("--key <text>", "key for every message")
     .option("--header <name=value>", "header for every message; repeatable", appendPair)
     .option("--partition <n>", "send to this partition", wholeNumber)
     .option("--delay <time>", "delay delivery to work queues by this long, such as 10m", parsePause)
     .option("--tag <text>", "tag that work queues can filter on")
-    .option("--id <text>", "deduplication id; work queues accept each id once within an hour")
+    .option(
+      "--id <text>",
+      "deduplication id of a single message; work queues accept each id once within an hour",
+    )
     .option("--compression <name>", "none, gzip or zstd", "none")
     .addOption(outputOption(["table", "json"], "table"))
     .action((topic: string, values: string[], options: ProduceOptions) =>

@@ -10,7 +10,7 @@ import type { ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
 import { printOutput } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
-import { warn, type Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal.ts";
 import { parseMessage } from "./parse-message.ts";
 import { readLines } from "./read-lines.ts";
 import { withMq } from "./with-mq.ts";
@@ -62,10 +62,11 @@ export async function produce(
     const whole = { ...message, ...given, headers: { ...message.headers, ...header } };
     return Object.keys(job).length === 0 ? whole : asJob(whole, job);
   };
-  const source =
+  const messages =
     values.length > 0
       ? values.map((value) => ({ value }))
       : readMessages(context.terminal, options);
+  const source = options.id === undefined ? messages : await atMostOne(messages);
   const runs = await withMq(context, options, false, async (mq) => {
     await using producer = mq.producer({ compression, timeoutMs });
     const progress = startCount(context.terminal.stderr, "messages");
@@ -77,6 +78,21 @@ export async function produce(
   });
   const count = runs.reduce((sum, run) => sum + run.count, 0);
   await printOutput(context, options, { topic, count, stored: runs }, () => describe(runs, count));
+}
+
+/** Reads the input before anything is sent, because queues would run only the first of several messages with one id. */
+async function atMostOne(
+  source: Iterable<InputMessage> | AsyncIterable<InputMessage>,
+): Promise<InputMessage[]> {
+  const messages: InputMessage[] = [];
+  for await (const message of source) {
+    if (messages.push(message) > 1) {
+      throw usageError(
+        "--id identifies one message, but the input has several; no messages are stored",
+      );
+    }
+  }
+  return messages;
 }
 
 function describe(runs: readonly StoredRun[], count: number): string {
@@ -224,19 +240,9 @@ async function* readMessages(
       yield { value: await buffer(stream) };
       return;
     }
-    let hasWarned = false;
     for await (const line of readLines(stream, format === "json")) {
-      if (format === "lines" && line.bytes.length === 0) {
-        if (skipEmptyLines) {
-          continue;
-        }
-        if (!hasWarned) {
-          hasWarned = true;
-          warn(
-            terminal.stderr,
-            "dt: each empty line is sent as a message; pass --skip-empty-lines to skip them\n",
-          );
-        }
+      if (skipEmptyLines && line.bytes.length === 0) {
+        continue;
       }
       const message = format === "lines" ? { value: line.bytes } : parseMessage(line);
       if (message !== null) {

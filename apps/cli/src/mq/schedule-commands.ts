@@ -64,7 +64,11 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
     )
     .option("--key <text>", "key of each message")
     .option("--header <name=value>", "header of each message; repeatable", appendPair)
-    .option("--partition <n>", "send to this partition instead of partition 0", wholeNumber)
+    .option(
+      "--partition <n>",
+      "send to this partition instead of that of the key, or partition 0",
+      wholeNumber,
+    )
     .option("--tag <text>", "tag that work queues can filter on")
     .action(async (topic: string, name: string, value: string, options: SetOptions) => {
       const { key, header: headers, partition, tag, cron, timeZone, missed } = options;

@@ -272,7 +272,7 @@ export const METRICS = {
     define(
       "dt_mq_consumer_offset",
       "gauge",
-      "Committed offset of a consumer group in a partition.",
+      "Committed offset of a consumer group in a partition. 0 if its members have committed nothing there.",
       "consumer_group",
       "topic",
       "partition",

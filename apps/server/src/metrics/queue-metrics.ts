@@ -1,24 +1,15 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
-import { KvStateMachine } from "@dt/kv";
 import { type QueueDescription } from "@dt/mq";
-import { LocalTopics } from "@dt/mq/broker";
-import {
-  describeQueues,
-  CoordinatorState,
-  PartitionState,
-  readPartitionName,
-} from "@dt/mq/internal";
+import { describeQueues, CoordinatorState, PartitionState } from "@dt/mq/internal";
 import type { RaftServer } from "@dt/raft";
 import { metric } from "./definitions.ts";
 import type { Family, Labels, Value } from "./family.ts";
+import { localOffsets, localTopics } from "./local-offsets.ts";
 
 type Groups = ReturnType<RaftServer["groups"]>;
 
 /** Metrics of this node's partition and coordinator replicas. All replicas of a group report the same values. */
 export class QueueMetrics {
-  /** Built from the cluster metadata, and kept because it caches decoded entries. */
-  #topics: LocalTopics | null = null;
-
   collect(groups: Groups): Family[] {
     const partitions = this.#partitions(groups);
     const of = (value: (state: PartitionState) => number): Value[] =>
@@ -76,12 +67,10 @@ export class QueueMetrics {
       ),
       metric(
         "dt_mq_consumer_offset",
-        consumers.flatMap(([name, { positions }]) =>
-          Array.from(positions, ([partition, { offset }]) => ({
-            labels: { consumer_group: name, ...readPartitionName(partition) },
-            value: offset,
-          })),
-        ),
+        localOffsets(groups).map(({ consumerGroup, offset, ...partition }) => ({
+          labels: { consumer_group: consumerGroup, ...partition },
+          value: offset,
+        })),
       ),
       metric(
         "dt_mq_consumer_members",
@@ -94,11 +83,7 @@ export class QueueMetrics {
   }
 
   #partitions(groups: Groups): { readonly labels: Labels; readonly state: PartitionState }[] {
-    const tree = groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.stateMachine;
-    if (this.#topics === null && tree instanceof KvStateMachine) {
-      this.#topics = new LocalTopics(tree);
-    }
-    const topics = this.#topics;
+    const topics = localTopics(groups);
     return groups.flatMap(({ groupId, stateMachine: state }) => {
       const topic = topics?.find(topics.nameOf(groupId)) ?? null;
       // The replica of a deleted topic remains for a moment.

@@ -9,9 +9,17 @@ const MAX_MESSAGE_LENGTH = 1000;
 
 type ToError = (message: string, options?: ErrorOptions) => Error;
 
-/** Encodes a value as JSON, and undefined as no text. Throws for a value that JSON would change. */
-export function encodeJson(value: unknown, subject: string, toError: ToError): string {
-  const problem = value === undefined ? null : problemOf(value, 0);
+/**
+ * Encodes a value as JSON, and undefined as no text. Throws for a value that JSON would change. With `allowsToJson`,
+ * a value that has a `toJSON` method, such as a date, may change.
+ */
+export function encodeJson(
+  value: unknown,
+  subject: string,
+  toError: ToError,
+  allowsToJson: boolean = false,
+): string {
+  const problem = value === undefined ? null : problemOf(value, 0, allowsToJson);
   if (problem !== null) {
     if (isPromise(value)) {
       // The call fails for the promise itself. Its rejection must not end the process.
@@ -57,12 +65,15 @@ function valueOf(result: SchemaResult<unknown>, toError: ToError): unknown {
 }
 
 /** Returns the path and the type of the first such value, or null. A property that is undefined counts as absent. */
-function problemOf(value: unknown, depth: number): string | null {
+function problemOf(value: unknown, depth: number, allowsToJson: boolean): string | null {
   if (typeof value === "string" || typeof value === "boolean" || value === null) {
     return null;
   }
   if (typeof value === "number") {
     return Number.isFinite(value) ? null : ` is ${value}`;
+  }
+  if (allowsToJson && typeof (value as { toJSON?: unknown } | undefined)?.toJSON === "function") {
+    return value instanceof Date && Number.isNaN(value.getTime()) ? " is an invalid date" : null;
   }
   if (typeof value !== "object") {
     return ` has the type ${typeof value}`;
@@ -72,7 +83,7 @@ function problemOf(value: unknown, depth: number): string | null {
   }
   if (Array.isArray(value)) {
     for (let at = 0; at < value.length; at++) {
-      const problem = problemOf(value[at], depth + 1);
+      const problem = problemOf(value[at], depth + 1, allowsToJson);
       if (problem !== null) {
         return `[${at}]${problem}`;
       }
@@ -90,7 +101,7 @@ function problemOf(value: unknown, depth: number): string | null {
   }
   for (const key in value) {
     const item = (value as Record<string, unknown>)[key];
-    const problem = item === undefined ? null : problemOf(item, depth + 1);
+    const problem = item === undefined ? null : problemOf(item, depth + 1, allowsToJson);
     if (problem !== null) {
       return `.${key}${problem}`;
     }

@@ -8,7 +8,13 @@ import { createTopics, deleteTopics } from "./admin/topics.ts";
 import { fetch } from "./fetch.ts";
 import { findCoordinator } from "./groups/coordinator.ts";
 import { deleteGroups, describeGroups, listGroups } from "./groups/group-admin.ts";
-import { heartbeat, joinGroup, leaveGroup, syncGroup } from "./groups/membership.ts";
+import {
+  consumerGroupHeartbeat,
+  heartbeat,
+  joinGroup,
+  leaveGroup,
+  syncGroup,
+} from "./groups/membership.ts";
 import { offsetCommit, offsetDelete, offsetFetch } from "./groups/offsets.ts";
 import type { Caller, Handler, Origin } from "./handler.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
@@ -60,6 +66,7 @@ const HANDLERS: Readonly<Record<ApiName, Handler>> = {
   describeCluster,
   describeQuotas,
   alterQuotas,
+  consumerGroupHeartbeat,
 };
 
 /** The requests that are allowed before authentication. */

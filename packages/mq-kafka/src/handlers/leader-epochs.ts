@@ -57,7 +57,7 @@ export async function offsetForLeaderEpoch(
         }
         try {
           const nextOffset = await findOffset(host, groupId, "latest");
-          const histories = await findHistories(host.channel, groupId);
+          const histories = await findHistories(host.channel, groupId, true);
           const endOffset = Math.min(nextOffset, endOfHistory(histories, leaderEpoch));
           return isFenced(currentLeaderEpoch, historyTermOf(histories))
             ? { ...nothing, errorCode: ErrorCode.fencedLeaderEpoch }

@@ -890,6 +890,33 @@ export const Apis = {
     ]
     clusterAuthorizedOperations: int32`,
   ),
+  consumerGroupHeartbeat: api(
+    68,
+    "ConsumerGroupHeartbeat",
+    [0, 1, 0], // 1 librdkafka
+    `
+    groupId: string
+    memberId: string
+    memberEpoch: int32
+    instanceId: ?string
+    rackId: ?string
+    rebalanceTimeoutMs: int32
+    subscribedTopicNames: ?[string]
+    subscribedTopicRegex: ?string 1+
+    serverAssignor: ?string
+    topicPartitions: ?[
+      topicId: uuid
+      partitions: [int32]
+    ]`,
+    `
+    throttleTimeMs: int32
+    errorCode: int16
+    errorMessage: ?string
+    memberId: ?string
+    memberEpoch: int32
+    heartbeatIntervalMs: int32
+    assignmentMarker: int8`,
+  ),
 } as const satisfies Readonly<Record<string, Api>>;
 
 export type ApiName = keyof typeof Apis;

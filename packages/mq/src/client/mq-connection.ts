@@ -5,6 +5,7 @@ import { resolvePartitionOptions, type PartitionOptions } from "../server/partit
 import type { TopicAdmin, TopicChange } from "../topic/topic-admin.ts";
 import { resolveOptions } from "./check-options.ts";
 import type { MqClientOptions } from "./client-options.ts";
+import type { AsJson } from "./json-value.ts";
 import { MqClient } from "./mq-client.ts";
 import { Topic } from "./typed/topic.ts";
 import { TypedSender } from "./typed/typed-sender.ts";
@@ -63,7 +64,13 @@ export class MqConnection extends MqClient implements AsyncDisposable {
    * Returns a handle that sends and receives values instead of bytes. Values are JSON unless there is a `codec`. A
    * `schema` validates them and determines their type. This does not create the topic. Throws DT_MQ_OPTIONS.
    */
-  topic<In = unknown, Out = In>(name: string, options: TopicOptions<In, Out> = {}): Topic<In, Out> {
+  topic<In = unknown>(
+    name: string,
+    options?: TopicOptions<In> & { readonly schema?: undefined; readonly codec?: undefined },
+  ): Topic<In, AsJson<In>>;
+  /** With a `schema` or a `codec`, readers receive its output. */
+  topic<In = unknown, Out = In>(name: string, options?: TopicOptions<In, Out>): Topic<In, Out>;
+  topic<In, Out>(name: string, options: TopicOptions<In, Out> = {}): Topic<In, Out> {
     checker.check({ name }, { name: is.string });
     return new Topic(name, new ValueFormat(name, options), this, () => this.#senderOf(name));
   }
@@ -115,12 +122,11 @@ export class MqConnection extends MqClient implements AsyncDisposable {
   }
 
   /**
-   * Stops the schedules, waits for the pending sends of typed topics, and closes the connections. Close producers, consumers and workers
+   * Waits for the pending sends of typed topics, and closes the connections. Close producers, consumers and workers
    * first. Idempotent.
    */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.closeSchedules();
     await Promise.all(Array.from(this.#senders.values(), (sender) => sender.close()));
     await this.raft.close();
   }

@@ -25,7 +25,7 @@ export interface GroupMember {
   readonly topics: readonly string[];
   /** The member is evicted after this long without a heartbeat. */
   readonly sessionTimeoutMs: number;
-  /** The group expires after it has been unused for this long. Default 7 days. */
+  /** The group expires after it has been unused for this long. See `OffsetRetention` for the default. */
   readonly forgetAfterMs?: number;
   /** The member notices a partition's new history, and commits history terms. Earlier versions do neither. @internal */
   readonly tracksHistory?: boolean;

@@ -2,7 +2,7 @@ import type { IncomingRequest } from "@dt/rpc";
 import type { TopicSource } from "../server/topic-commands.ts";
 import { readPartitionName } from "./assign.ts";
 import type { GroupDescription } from "./group-request.ts";
-import { subscribedTopics } from "./subscription.ts";
+import { subscribedTopics, subscriptionsOf, type Subscribers } from "./subscription.ts";
 
 export { subscribedTopics };
 
@@ -21,27 +21,10 @@ export interface GroupGuard {
  * has committed offsets.
  */
 export function topicsOfGroup(
-  {
-    members,
-    positions,
-    classic,
-  }: Pick<GroupDescription, "positions" | "classic"> & {
-    readonly members: readonly { readonly topics: readonly string[] }[];
-  },
+  group: Subscribers & Pick<GroupDescription, "positions">,
   topics: TopicSource,
 ): readonly string[] {
-  const read = positions.map(([name]) => readPartitionName(name).topic);
-  // Most members of a group send the same subscription.
-  const distinct = new Set(
-    classic?.members.flatMap(({ protocols }) => protocols.map(([, text]) => text)),
-  );
-  const protocols = Array.from(distinct, (text) => ["", text] as const);
-  const shared = subscribedTopics(classic?.protocolType ?? "", { protocols });
-  return [
-    ...new Set([
-      ...members.flatMap((member) => member.topics),
-      ...shared,
-      ...read.filter((name) => topics.find(name) !== null),
-    ]),
-  ];
+  const read = group.positions.map(([name]) => readPartitionName(name).topic);
+  const existing = read.filter((name) => topics.find(name) !== null);
+  return [...new Set([...subscriptionsOf(group), ...existing])];
 }

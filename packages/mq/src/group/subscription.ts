@@ -4,6 +4,26 @@ const ALL = ["*"];
 const MAX_SUBSCRIBED = 100_000;
 export const CONSUMER = "consumer";
 
+/** The members of a group, of either protocol. */
+export interface Subscribers {
+  readonly members: readonly { readonly topics: readonly string[] }[];
+  readonly classic: {
+    readonly protocolType: string;
+    readonly members: readonly { readonly protocols: readonly (readonly [string, string])[] }[];
+  } | null;
+}
+
+/** Returns the topics and patterns that the members subscribe to, possibly with duplicates. */
+export function subscriptionsOf({ members, classic }: Subscribers): string[] {
+  // Most members of a group send the same subscription.
+  const distinct = new Set(
+    classic?.members.flatMap(({ protocols }) => protocols.map(([, text]) => text)),
+  );
+  const protocols = Array.from(distinct, (text) => ["", text] as const);
+  const shared = subscribedTopics(classic?.protocolType ?? "", { protocols });
+  return [...members.flatMap(({ topics }) => topics), ...shared];
+}
+
 /**
  * Returns the topics that a Kafka client subscribes to when it joins. Protocol types other than
  * `consumer` have no topics.

@@ -1,3 +1,5 @@
+import type { TopicInfo } from "../command/topics.ts";
+
 /** The wildcard, which matches zero or more characters. Topic names cannot contain it. */
 const ANY = "*";
 
@@ -35,4 +37,25 @@ function fits(topic: string, parts: readonly string[]): boolean {
     at = found + part.length;
   }
   return at + last.length <= topic.length;
+}
+
+/** Finds topics without a request. */
+export interface TopicLookup {
+  /** Returns null if the topic does not exist. */
+  find(name: string): TopicInfo | null;
+  all(): readonly TopicInfo[];
+}
+
+export function lookupOf(topics: readonly TopicInfo[]): TopicLookup {
+  const byName = new Map(topics.map((topic) => [topic.name, topic]));
+  return { find: (name) => byName.get(name) ?? null, all: () => topics };
+}
+
+/** Returns the existing topics that match these names and patterns. */
+export function topicsNamed(names: Iterable<string>, topics: TopicLookup): TopicInfo[] {
+  const wanted = [...new Set(names)];
+  const isWanted = matcherOf(wanted);
+  return wanted.some(isPattern)
+    ? topics.all().filter(({ name }) => isWanted(name))
+    : wanted.flatMap((name) => topics.find(name) ?? []);
 }

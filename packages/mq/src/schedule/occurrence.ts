@@ -30,7 +30,7 @@ export class Occurrence {
     dueMs: number,
     overlap: ScheduleTiming["overlap"] = "allow",
   ) {
-    // With a hash, processes would disagree about the partition while the topic grows.
+    // The partition is stored with the schedule, so that a retry reaches the same one while the topic grows.
     const { key, value, partition = 0 } = message;
     const groupId = topic.groupIds[partition];
     if (groupId === undefined) {
@@ -88,9 +88,9 @@ export class Occurrence {
 }
 
 /**
- * All processes act as the same idempotent producer, with one epoch for each second. The partition therefore takes a second
+ * All leaders act as the same idempotent producer, with one epoch for each second. The partition therefore takes a second
  * copy of an occurrence for a retry. Job ids would not suffice, because a busy queue forgets them within seconds.
- * Clients of all versions must compute the same result.
+ * All versions must compute the same result.
  */
 function sequenceOf(name: string, dueMs: number, producer: number): ProducerSequence {
   const second = Math.floor(dueMs / 1000);

@@ -5,6 +5,7 @@ import { encodeTopics, readNames, type TopicInfo } from "../command/topics.ts";
 import { encodeJson } from "../group/group-request.ts";
 import type { Histories } from "../history.ts";
 import { rejectRequest } from "../rejection.ts";
+import type { PartitionOptions } from "./partition-options.ts";
 
 /** This node's view of the cluster's topics. */
 export interface TopicSource {
@@ -15,6 +16,8 @@ export interface TopicSource {
   all(): readonly TopicInfo[];
   /** The raft groups that coordinate consumer groups, always in the same order. */
   coordinators?(): readonly number[];
+  /** The settings of the partition with this raft group. An unknown one has no retention limit. */
+  optionsOf?(groupId: number): PartitionOptions;
   /** True if the metadata records that the partition with this raft group was deleted. An unknown one may just be new. @internal */
   isDeleted?(groupId: number): boolean;
   /** When the partition with this raft group was created; 0 if unknown. @internal */

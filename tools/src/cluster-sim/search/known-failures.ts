@@ -33,12 +33,6 @@ export const KNOWN_FAILURES: readonly Finding[] = [
     seed: 1,
   },
   {
-    id: "consumer-skips-after-a-recovery",
-    failure: /^messages: after a recovery, \S+ skipped the survivor's \S+$/u,
-    focus: ["messages", "recover"],
-    seed: null,
-  },
-  {
     id: "handle-names-another-job",
     failure: /^jobs: after a loss, the handle of .* got the result of/u,
     focus: ["jobs", "recover"],

@@ -19,9 +19,7 @@ async function diverge(
   const read = { consumer: [] as string[], member: [] as string[] };
   const mq = new MqClient(cluster.client());
   const options = { from: "earliest", onError() {} } as const;
-  void mq
-    .consumer(topic, { ...options, strictPositions: true })
-    .run((each) => void read.consumer.push(each.text()));
+  void mq.consumer(topic, options).run((each) => void read.consumer.push(each.text()));
   void mq.group("g", topic, options).run((each) => void read.member.push(each.text()));
   const untilRead = (...texts: string[]) =>
     untilEqual(() => read, { consumer: texts, member: texts });

@@ -167,3 +167,17 @@ export async function leaveGroup(
     return { errorCode: codeOfGroup(error) };
   }
 }
+
+/**
+ * Rejects the group protocol of KIP-848, as a Kafka broker does where it is disabled. The request is advertised, because
+ * librdkafka would otherwise wait for it without an error.
+ */
+export function consumerGroupHeartbeat(): object {
+  return {
+    errorCode: ErrorCode.unsupportedVersion,
+    errorMessage: "dt supports only the classic group protocol; set group.protocol=classic",
+    memberId: null,
+    // A null assignment.
+    assignmentMarker: -1,
+  };
+}

@@ -4,12 +4,14 @@ import { decodeSummary, type PartitionSummary } from "../../command/describe.ts"
 import { MqCommand } from "../../command/numbers.ts";
 import { MqError } from "../../errors.ts";
 import { partitionName, readPartitionName, type PartitionName } from "../../group/assign.ts";
+import { lagOf, offsetsOf } from "../../group/group-lag.ts";
 import {
   decodeJson,
   encodeJson,
   type DeleteReply,
   type GroupDescription,
 } from "../../group/group-request.ts";
+import { lookupOf } from "../../group/topic-names.ts";
 import { rejectionReason } from "../../rejection.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveClientOptions } from "../client-options.ts";
@@ -26,7 +28,7 @@ export interface GroupProgress {
   readonly offset: number | null;
   /** The end offset of the partition, or null if the partition was deleted. */
   readonly nextOffset: number | null;
-  /** The number of unread messages, or null if either offset is unknown. */
+  /** The unread messages that the partition still has: all of them before the first commit. Null if the partition was deleted. */
   readonly lag: number | null;
   /** The owner of the partition. Empty if it has none or if the members use client-side assignment. */
   readonly clientId: string;
@@ -148,31 +150,24 @@ export class ConsumerGroups {
   }
 
   async #overviews(groups: readonly GroupDescription[]): Promise<GroupOverview[]> {
-    const names = new Set(groups.flatMap(namesOf));
-    const ends = new Map(
-      await Promise.all(
-        Array.from(names, async (name) => [name, await this.#endOf(name)] as const),
-      ),
+    const topics = lookupOf(await this.#topics.all());
+    const all = groups.map((group) => ({ group, offsets: offsetsOf(group, topics) }));
+    const names = new Set(all.flatMap(({ offsets }) => [...offsets.keys()]));
+    const summaries = new Map<PartitionName, PartitionSummary>();
+    await Promise.all(
+      Array.from(names, async (name) => {
+        const { topic, partition } = readPartitionName(name);
+        const groupId = topics.find(topic)?.groupIds[partition];
+        if (groupId !== undefined) {
+          summaries.set(name, await this.#summary(groupId));
+        }
+      }),
     );
-    return groups.map((group) => ({
+    return all.map(({ group, offsets }) => ({
       group: group.group,
       members: group.members.length + (group.classic?.members.length ?? 0),
-      partitions: progressOf(group, ends),
+      partitions: progressOf(group, offsets, summaries),
     }));
-  }
-
-  /** Returns null if the partition was deleted. */
-  async #endOf(name: PartitionName): Promise<number | null> {
-    const { topic, partition } = readPartitionName(name);
-    try {
-      const groupId = (await this.#topics.find(topic)).groupIds[partition];
-      return groupId === undefined ? null : (await this.#summary(groupId)).nextOffset;
-    } catch (error) {
-      if (error instanceof MqError && error.code === "DT_MQ_TOPIC_UNKNOWN") {
-        return null;
-      }
-      throw error;
-    }
   }
 
   #summary(groupId: number): Promise<PartitionSummary> {
@@ -206,26 +201,19 @@ export class ConsumerGroups {
   }
 }
 
-/** The partitions that have a committed offset or an owner. */
-function namesOf({ members, positions }: GroupDescription): PartitionName[] {
-  const read = positions.map(([name]) => name);
-  return [...new Set([...read, ...members.flatMap(({ partitions }) => partitions)])];
-}
-
 function progressOf(
   group: GroupDescription,
-  ends: ReadonlyMap<PartitionName, number | null>,
+  offsets: ReadonlyMap<PartitionName, number | null>,
+  summaries: ReadonlyMap<PartitionName, PartitionSummary>,
 ): GroupProgress[] {
-  const positions = new Map(group.positions);
-  const all = namesOf(group).map((name): GroupProgress => {
-    const offset = positions.get(name)?.offset ?? null;
-    const nextOffset = ends.get(name) ?? null;
+  const all = Array.from(offsets, ([name, offset]): GroupProgress => {
+    const summary = summaries.get(name);
     const member = group.members.find(({ partitions }) => partitions.includes(name));
     return {
       ...readPartitionName(name),
       offset,
-      nextOffset,
-      lag: offset === null || nextOffset === null ? null : Math.max(0, nextOffset - offset),
+      nextOffset: summary?.nextOffset ?? null,
+      lag: summary === undefined ? null : lagOf(offset, summary),
       clientId: member?.clientId ?? "",
       memberId: member?.memberId ?? "",
     };

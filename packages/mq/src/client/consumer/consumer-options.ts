@@ -22,8 +22,9 @@ export interface ConsumerOptions {
    */
   readonly onError?: (error: unknown) => void;
   /**
-   * Called with DT_MQ_CODEC for a stored batch that cannot be read. If it returns, the batch is skipped. To
-   * skip a batch once, seek to the error's `fault.nextOffset`. Default: none, so the error ends the loop.
+   * Called with DT_MQ_CODEC for a stored batch that cannot be read, and with DT_MQ_VALUE_INVALID for a value that a typed topic
+   * rejects. If it returns, the batch or message is skipped. To skip just one, seek to the error's `fault.nextOffset`.
+   * Default: none, so the error ends the loop.
    */
   readonly onUnreadable?: (error: UnreadableError) => void;
   /**
@@ -31,12 +32,9 @@ export interface ConsumerOptions {
    * remaining message. Default: none, so DT_MQ_OFFSET_TRIMMED ends the loop.
    */
   readonly onSkipped?: (skipped: SkippedMessages) => void;
-  /** After a recovery, repeats the messages past the survivor's commit index, as a group does. Default false. */
-  readonly strictPositions?: boolean;
 }
 
 export interface ResolvedConsumerOptions extends SkipCallbacks {
-  readonly strictPositions: boolean;
   readonly from: SeekTarget | { readonly offset: number };
   /** Null means all partitions. */
   readonly partitions: readonly number[] | null;
@@ -51,7 +49,6 @@ const DEFAULTS: ResolvedConsumerOptions = {
   onError: warnOfOutage,
   onUnreadable: null,
   onSkipped: null,
-  strictPositions: false,
 };
 
 const RULES = {
@@ -61,7 +58,6 @@ const RULES = {
   onError: is.func,
   onUnreadable: is.nullable(is.func),
   onSkipped: is.nullable(is.func),
-  strictPositions: is.boolean,
 };
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */

@@ -62,7 +62,6 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
       skipsDeleted: this.#options.onSkipped !== null,
-      isStrict: this.#options.strictPositions,
       onGone: (position) => {
         this.#positions = this.#positions.filter((each) => each !== position);
         this.#fetcher.follow(this.#positions);
@@ -130,6 +129,16 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
         run.count++;
       }
     }
+  }
+
+  /**
+   * Makes the next loop start at the message that the current loop has just received.
+   * @internal
+   */
+  putBack(message: ReceivedMessage): void {
+    this.#positions
+      .find(({ held }) => held?.messages[held.count - 1] === message)
+      ?.seek(message.offset);
   }
 
   /** Returns the next offset of each partition. */

@@ -28,8 +28,6 @@ export interface FetcherEvents {
   readonly onFailed: (error: Error) => void;
   /** Whether a position skips deleted messages. Otherwise the fetch fails with DT_MQ_OFFSET_TRIMMED. */
   readonly skipsDeleted: boolean;
-  /** See `ConsumerOptions.strictPositions`. */
-  readonly isStrict: boolean;
   /** The partition's topic was deleted. A new topic with the same name may exist. */
   onGone(position: PartitionPosition): void;
 }
@@ -191,11 +189,7 @@ export class Fetcher {
     for (const [at, position] of positions.entries()) {
       const part = parts[at];
       if (part !== undefined && isOutdated(position, part)) {
-        const histories = await findHistories(
-          this.#channel,
-          position.groupId,
-          this.#events.isStrict,
-        );
+        const histories = await findHistories(this.#channel, position.groupId, true);
         if (position.era === eras[at]) {
           if (part.outcome === PartOutcome.ahead) {
             this.#events.onFailed(aheadError(position, part));

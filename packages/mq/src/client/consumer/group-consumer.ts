@@ -127,7 +127,6 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
       skipsDeleted: true,
-      isStrict: true,
       onGone: ({ topic, partition }) => this.#member.reopen(topic, partition),
     });
   }
@@ -306,7 +305,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   /**
    * Stops delivery, waits for running handlers, commits and leaves the group, so that other members
    * take over immediately. A member with an `instanceId` does not leave, and keeps its partitions
-   * if it returns within `sessionTimeoutMs`. Idempotent.
+   * if it returns within `sessionTimeoutMs`. With `commitEveryMs: 0`, it does not commit. Idempotent.
    *
    * It does not wait for a handler of `run` that calls it, and waits at most 60 seconds for the others. If the body of a
    * `for await` loop calls it or is still busy after 10 seconds, the promise resolves after a commit.
@@ -358,7 +357,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     if (this.#member.leaving.aborted) {
       return closing.done;
     }
-    await this.commit();
+    await this.#member.autoCommit();
     closing.state = "resolvedEarly";
   }
 

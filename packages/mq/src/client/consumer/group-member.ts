@@ -112,6 +112,15 @@ export class GroupMember {
     return this.#commit([...this.parts.values()]);
   }
 
+  /** Commits before the member gives up partitions. With `commitEveryMs: 0`, it only waits for the application's commits. */
+  async autoCommit(parts: readonly AssignedPartition[] = [...this.parts.values()]): Promise<void> {
+    if (this.#options.commitEveryMs > 0) {
+      await this.#commit(parts);
+    } else if (parts.length > 0) {
+      await Promise.allSettled(this.#pendingCommits);
+    }
+  }
+
   /** Ends the pending heartbeat, so that the next one reports what has changed. */
   wake(): void {
     this.#waiting?.abort();
@@ -131,7 +140,7 @@ export class GroupMember {
     clearInterval(this.#commitTimer ?? undefined);
     if (this.#following !== null) {
       await this.#following;
-      await this.commit();
+      await this.autoCommit();
       if (this.#isMember && this.#options.instanceId === "") {
         await this.#leave();
       }
@@ -204,10 +213,10 @@ export class GroupMember {
     const { instanceId, clientId, sessionTimeoutMs, forgetAfterMs } = this.#options;
     const { memberId, group } = this;
     const topics = this.#names;
-    const member = { memberId, instanceId, clientId, topics, sessionTimeoutMs, forgetAfterMs };
+    const member = { memberId, instanceId, clientId, topics, sessionTimeoutMs };
     const request: JoinRequest = {
       group,
-      member: { ...member, tracksHistory: true },
+      member: { ...member, ...(forgetAfterMs !== null && { forgetAfterMs }), tracksHistory: true },
       isRejoin: this.#wasEvicted,
     };
     return this.#call(MqCommand.join, request, decodeJson<Shares>);
@@ -228,7 +237,7 @@ export class GroupMember {
     const { group, memberId } = this;
     const { version, revoked } = this.#shares;
     const released = this.#releasable(revoked);
-    await this.#commit(this.#partsOf(released));
+    await this.autoCommit(this.#partsOf(released));
     this.#drop(released);
     // A handler may have ended during the commit, or the member may be leaving by now.
     const isUrgent = this.#leaving.signal.aborted || this.#releasable(revoked).length > 0;
@@ -269,7 +278,7 @@ export class GroupMember {
     const isKept = (name: PartitionName): boolean => held.has(name) || revoked.has(name);
     this.#drop([...this.parts.keys()].filter((name) => !isKept(name)));
     // A partition that is revoked before it was opened gets its start position too, because the next owner would find a later one.
-    const owned = this.#start.needsCommit ? [...shares.held, ...shares.revoked] : shares.held;
+    const owned = [...shares.held, ...shares.revoked];
     const added = owned.filter((name) => !this.parts.has(name));
     if (added.length > 0 && !this.#delivery.isClosed()) {
       for (const part of await this.#openParts(added)) {
@@ -345,17 +354,18 @@ export class GroupMember {
         ? await findOffset(this.#channel, groupId, "earliest")
         : (this.#startOffsets.get(groupId) ?? (await this.#findStart(groupId, target)));
     const part = new AssignedPartition(topic, partition, groupId, offset, metadata);
-    if (this.#start.needsCommit) {
-      this.#startOffsets.set(groupId, offset);
-      part.committedOffset = null;
-    }
+    this.#startOffsets.set(groupId, offset);
+    // Even `earliest` is committed, so that a group that fails at its first message has a lag.
+    part.committedOffset = null;
     return part;
   }
 
   /** A restore may have lost the whole group. `latest` must then not skip what has been sent since. */
   async #findStart(groupId: number, target: SeekTarget): Promise<number> {
     const histories =
-      this.#wasEvicted && target === "latest" ? await findHistories(this.#channel, groupId) : [];
+      this.#wasEvicted && target === "latest"
+        ? await findHistories(this.#channel, groupId, true)
+        : [];
     const history = histories.find(({ timestampMs }) => timestampMs >= this.#createdMs);
     return findOffset(this.#channel, groupId, history ?? target);
   }

@@ -11,7 +11,7 @@ export interface GroupConsumerOptions {
   /**
    * Where the group starts in a partition without a committed offset: `earliest`, `latest` or
    * `{ timestampMs }`. With `latest`, a partition that is created after the group's start is read from its
-   * first message. With `latest` or a timestamp, the group commits its start position before the first
+   * first message. The group commits its start position before the first
    * delivery, so it misses nothing during a restart. Default `earliest`.
    */
   readonly from?: SeekTarget;
@@ -25,9 +25,15 @@ export interface GroupConsumerOptions {
   readonly clientId?: string;
   /** A member is evicted after this long without a heartbeat. Default 10 000. */
   readonly sessionTimeoutMs?: number;
-  /** The auto-commit interval. With 0, offsets are not committed periodically; call `commit()`. Default 1000. */
+  /**
+   * The auto-commit interval. With 0, only `commit()` commits processed messages: neither a rebalance nor `close()` does.
+   * `onRevoked` runs before both, and can call it. Default 1000.
+   */
   readonly commitEveryMs?: number;
-  /** Committed offsets expire after the group has been empty for this long. Default 7 days. */
+  /**
+   * Committed offsets expire after the group has been empty for this long. Default: the longest retention of the group's topics,
+   * at least 7 days. A topic without a time limit counts as 366 days. Exactly 7 days selects the default.
+   */
   readonly forgetAfterMs?: number;
   /** Approximate size of a fetch response, at most 4 MiB. Up to twice this is buffered per node. Default 1 MiB. */
   readonly fetchBytes?: number;
@@ -37,8 +43,9 @@ export interface GroupConsumerOptions {
    */
   readonly onError?: (error: unknown) => void;
   /**
-   * Called with DT_MQ_CODEC for a stored batch that cannot be read. If it returns, the batch is skipped. Default: none, so
-   * the error ends the loop.
+   * Called with DT_MQ_CODEC for a stored batch that cannot be read, and with DT_MQ_VALUE_INVALID for a value that a typed topic
+   * rejects. If it returns, the batch or message is skipped. Default: none, so the error ends the loop, and the group commits
+   * only the earlier messages.
    */
   readonly onUnreadable?: (error: UnreadableError) => void;
   /**
@@ -69,7 +76,7 @@ export interface GroupConsumerOptions {
   ) => Promise<void> | void;
 }
 
-type Optional = "onUnreadable" | "onAssigned" | "onRevoked";
+type Optional = "forgetAfterMs" | "onUnreadable" | "onAssigned" | "onRevoked";
 
 export type ResolvedGroupOptions = Required<Omit<GroupConsumerOptions, Optional>> & {
   readonly [K in Optional]: Required<GroupConsumerOptions>[K] | null;
@@ -81,7 +88,7 @@ const DEFAULTS: ResolvedGroupOptions = {
   clientId: "",
   sessionTimeoutMs: 10_000,
   commitEveryMs: 1000,
-  forgetAfterMs: 7 * 24 * 3_600_000,
+  forgetAfterMs: null,
   fetchBytes: 1 << 20,
   onError: warnOfOutage,
   onUnreadable: null,
@@ -99,7 +106,7 @@ const RULES = {
   clientId: SHORT_STRING,
   sessionTimeoutMs: is.integer(100, 3_600_000),
   commitEveryMs: is.integer(0, 3_600_000),
-  forgetAfterMs: is.integer(1),
+  forgetAfterMs: is.nullable(is.integer(1)),
   fetchBytes: FETCH_BYTES,
   onError: is.func,
   onUnreadable: is.nullable(is.func),

@@ -28,11 +28,6 @@ export class GroupStart {
     this.#names = names;
   }
 
-  /** False for `earliest`, which loses nothing if it is resolved again later. */
-  get needsCommit(): boolean {
-    return this.#from !== "earliest";
-  }
-
   /** Call it before the member joins. */
   async prepare(topics: TopicCache): Promise<void> {
     if (this.#from === "latest" && this.#highestId === null) {

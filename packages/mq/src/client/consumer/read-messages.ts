@@ -15,7 +15,7 @@ import { ReceivedMessage, type MessageSource } from "./received-message.ts";
 const MAX_RUN_MESSAGES = 100_000;
 const MAX_RUN_BYTES = 1 << 20;
 
-/** The error for a stored batch that cannot be read. */
+/** The error for a stored batch that cannot be read, or for a value that a typed topic rejects. */
 export type UnreadableError = MqError & { readonly fault: BatchPosition };
 
 export function isUnreadable(error: unknown): error is UnreadableError {

@@ -3,6 +3,7 @@ import { checker } from "../../errors.ts";
 import type { Consumer } from "../consumer/consumer.ts";
 import { GroupConsumer, type RunOptions } from "../consumer/group-consumer.ts";
 import { markLoop } from "../consumer/loop-context.ts";
+import type { UnreadableError } from "../consumer/read-messages.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { Job } from "../worker/job.ts";
 import type { Worker } from "../worker/worker.ts";
@@ -27,23 +28,23 @@ interface Decoder<T> {
   decode(message: ReceivedMessage): Promise<T>;
 }
 
-type OnError = (error: unknown) => void;
+type OnUnreadable = (error: UnreadableError) => unknown;
 
 const HANDLER = { handler: is.func };
 
-/** A consumer or group member of a typed topic. It passes DT_MQ_VALUE_INVALID to `onError` and skips that message. */
+/** A consumer or group member of a typed topic. An invalid value ends its loop with DT_MQ_VALUE_INVALID, unless `onUnreadable` skips it. */
 export class TopicReader<T, R extends Consumer | GroupConsumer = GroupConsumer>
   implements AsyncIterable<TypedMessage<T>>, AsyncDisposable
 {
   /** The underlying reader, for `open`, `pause`, `seek`, `positions` and `commit`. */
   readonly raw: R;
   readonly #decoder: Decoder<T>;
-  readonly #onError: OnError;
+  readonly #onUnreadable: OnUnreadable | null;
 
-  constructor(raw: R, decoder: Decoder<T>, onError: OnError = warn) {
+  constructor(raw: R, decoder: Decoder<T>, onUnreadable: OnUnreadable | null = null) {
     this.raw = raw;
     this.#decoder = decoder;
-    this.#onError = onError;
+    this.#onUnreadable = onUnreadable;
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<TypedMessage<T>, void, void> {
@@ -53,14 +54,23 @@ export class TopicReader<T, R extends Consumer | GroupConsumer = GroupConsumer>
 
   async *#messages(): AsyncGenerator<TypedMessage<T>, void, void> {
     for await (const message of this.raw) {
-      const typed = await this.#read(message);
+      let typed: TypedMessage<T> | null;
+      try {
+        typed = await this.#read(message);
+      } catch (error) {
+        // A group redelivers the current message of a loop that ends, whereas a consumer has passed it.
+        if (!(this.raw instanceof GroupConsumer)) {
+          this.raw.putBack(message);
+        }
+        throw error;
+      }
       if (typed !== null) {
         yield typed;
       }
     }
   }
 
-  /** Calls `handler` for each valid message until the reader is closed, like `run` of the underlying reader. */
+  /** Calls `handler` for each message until the reader is closed, like `run` of the underlying reader. */
   async run(
     handler: (message: TypedMessage<T>) => Promise<void> | void,
     options?: R extends GroupConsumer ? RunOptions : never,
@@ -86,8 +96,11 @@ export class TopicReader<T, R extends Consumer | GroupConsumer = GroupConsumer>
   #read(message: ReceivedMessage): Promise<TypedMessage<T> | null> {
     return this.#decoder.decode(message).then(
       (value) => withValue(message, value),
-      (error: unknown) => {
-        this.#onError(error);
+      async (error: UnreadableError) => {
+        if (this.#onUnreadable === null) {
+          throw error;
+        }
+        await this.#onUnreadable(error);
         return null;
       },
     );
@@ -129,8 +142,4 @@ export class TopicWorker<T, Result = void> implements AsyncDisposable {
 function withValue<T>(message: ReceivedMessage, value: T): TypedMessage<T> {
   const { topic, partition, offset, timestampMs, key, headers, traceparent, deadlineMs } = message;
   return { topic, partition, offset, timestampMs, key, headers, traceparent, deadlineMs, value };
-}
-
-function warn(error: unknown): void {
-  process.emitWarning(String(error), "MqWarning");
 }

@@ -9,6 +9,7 @@ import type { BytesInput } from "../../batch/batch-writer.ts";
 import { MqError } from "../../errors.ts";
 import { resolveOptions } from "../check-options.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
+import { stringifyValue } from "../json-value.ts";
 import { isBytesInput } from "../producer/message.ts";
 
 /** Converts the values of a typed topic to and from bytes. Either function throws to reject a value. */
@@ -34,7 +35,10 @@ export interface TopicOptions<In, Out = In> {
    * it rejects what readers would reject, such as a `Date` in JSON. Default: none.
    */
   readonly schema?: StandardSchema<In, Out> | undefined;
-  /** Default: JSON. */
+  /**
+   * Default: JSON. A send then rejects what JSON would lose, such as a `Set`, a `Map`, NaN or an instance of a class. A
+   * value with a `toJSON` method, such as a `Date`, arrives as the result of that method.
+   */
   readonly codec?: ValueCodec<In> | undefined;
   /** Sends null as a tombstone, and reads a tombstone as null. A schema must accept null. Default false. */
   readonly tombstones?: boolean | undefined;
@@ -43,7 +47,7 @@ export interface TopicOptions<In, Out = In> {
 const UTF8 = new TextDecoder("utf-8", { fatal: true });
 
 const JSON_CODEC: ValueCodec<unknown> = {
-  encode: (value) => JSON.stringify(value),
+  encode: (value) => stringifyValue(value) as string,
   decode: (bytes) => JSON.parse(UTF8.decode(bytes)) as unknown,
 };
 
@@ -134,6 +138,7 @@ export class ValueFormat<In, Out> {
       topic: message.topic,
       partition: message.partition,
       offset: message.offset,
+      nextOffset: message.offset + 1,
     };
     return new MqError(
       { code: "DT_MQ_VALUE_INVALID", topic: this.#topic, problems, ...position },

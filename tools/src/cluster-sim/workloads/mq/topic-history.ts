@@ -173,7 +173,6 @@ export class TopicHistory {
       const { call } = this.#sends.get(value) ?? {};
       return call !== undefined && final.get(position) !== value && losses.covers(this.topic, call);
     };
-    this.#reportSkippedTail(final, isLost);
     // Compaction may remove any earlier message of a key before a reader gets to it.
     const due = new Map([...stored].map((value) => [this.#sends.get(value)?.key ?? value, value]));
     const skipped = await world.waitFor(READ_MS, () =>
@@ -233,34 +232,6 @@ export class TopicHistory {
       this.#repeats.set(key, repeats + 1);
       // The value removes this step too if a later recovery discards the message.
       this.#steps.push({ event: "move", consumer, partition: String(partition), offset, value });
-    }
-  }
-
-  /** Reports the messages that a recovery has committed at offsets which a consumer had passed. Other checks then count them as read. */
-  #reportSkippedTail(
-    final: ReadonlyMap<string, string>,
-    isLost: (value: string, position: string) => boolean,
-  ): void {
-    const reads = this.#reads().filter(({ group }) => group === undefined);
-    for (const read of reads.filter((each) => isLost(each.value, positionOf(each)))) {
-      const value = final.get(positionOf(read)) ?? "";
-      const isTail = (this.#sends.get(value)?.call.startMs ?? Infinity) < read.timeMs;
-      const isRepeated = reads.some(
-        (each) =>
-          each.consumer === read.consumer &&
-          each.value === value &&
-          positionOf(each) === positionOf(read),
-      );
-      if (isTail && !isRepeated) {
-        if (this.#readers.get(read.consumer)?.has(value) === false) {
-          this.#app.cluster.world.fail(
-            "messages",
-            `after a recovery, ${read.consumer} skipped the survivor's ${value}`,
-          );
-          this.onProcessed(read.consumer, value);
-        }
-        Object.assign(read, { value });
-      }
     }
   }
 

@@ -2,7 +2,16 @@ import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { NodeClient } from "@dt/cluster/internal";
 import type { Consumer } from "@dt/console/answers";
 import { MqCommand } from "@dt/mq";
-import { decodeJson, encodeJson, readPartitionName, type GroupDescription } from "@dt/mq/internal";
+import {
+  decodeJson,
+  encodeJson,
+  lagOf,
+  lookupOf,
+  offsetsOf,
+  readPartitionName,
+  TopicCache,
+  type GroupDescription,
+} from "@dt/mq/internal";
 import { askPartitions } from "./ask-partitions.ts";
 
 /** Lists all consumer groups, with one call to each coordinator group and one to each node. */
@@ -29,24 +38,25 @@ export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
       ),
     ),
   );
-  const groups = lists.flat();
-  const read = groups.flatMap(({ positions }) => positions.map(([, { groupId }]) => groupId ?? 0));
+  const topics = lookupOf(await new TopicCache(raft, CONFIG_GROUP_ID).all());
+  const groups = lists.flat().map((group) => ({
+    ...group,
+    partitions: Array.from(offsetsOf(group, topics), ([name, offset]) => {
+      const { topic, partition } = readPartitionName(name);
+      return { topic, offset, groupId: topics.find(topic)?.groupIds[partition] ?? 0 };
+    }),
+  }));
+  const read = groups.flatMap(({ partitions }) => partitions.map(({ groupId }) => groupId));
   const summaries = await askPartitions(client, [...new Set(read)]);
-  return groups.map(({ group, members, classic, positions }) => {
-    const names = [
-      ...positions.map(([name]) => name),
-      ...members.flatMap(({ partitions }) => partitions),
-    ];
-    return {
-      group,
-      members: members.length + (classic?.members.length ?? 0),
-      topics: [...new Set(names.map((name) => readPartitionName(name).topic))].toSorted(),
-      lag: positions.reduce((sum, [, { groupId = 0, offset }]) => {
-        const end = summaries.get(groupId)?.nextOffset ?? offset;
-        return sum + Math.max(0, end - offset);
-      }, 0),
-    };
-  });
+  return groups.map(({ group, members, classic, partitions }) => ({
+    group,
+    members: members.length + (classic?.members.length ?? 0),
+    topics: [...new Set(partitions.map(({ topic }) => topic))].toSorted(),
+    lag: partitions.reduce((sum, { groupId, offset }) => {
+      const summary = summaries.get(groupId);
+      return summary === undefined ? sum : sum + lagOf(offset, summary);
+    }, 0),
+  }));
 }
 
 /** Returns the `limit` consumer groups with the largest lag, sorted by name so that rows do not move. */

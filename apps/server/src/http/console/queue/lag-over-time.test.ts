@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { lagOverTime } from "./lag-over-time.ts";
-import { SAMPLE_SECONDS } from "./offset-history.ts";
+import { SAMPLE_SECONDS, START } from "./offset-history.ts";
 
-it("sums the partitions, using the highest offset of any replica", () => {
+it("sums the partitions, using the highest offset of any replica, without deleted messages", () => {
   const end = { consumerGroup: "", topic: "" };
   const mail = { consumerGroup: "mail", topic: "orders" };
   const series = [
@@ -17,5 +17,7 @@ it("sums the partitions, using the highest offset of any replica", () => {
     times: [10, 11, 12, 13].map((look) => look * SAMPLE_SECONDS),
     consumers: [{ group: "mail", lags: [null, 20, 73, 3] }],
   });
+  const trimmed = [...series, { ...end, topic: START, partition: 7, looks: [12], offsets: [140] }];
+  expect(lagOverTime(trimmed, [7, 8], 11, 13).consumers[0]?.lags).toEqual([20, 13]);
   expect(lagOverTime([], [7], 10, 12).consumers).toEqual([]);
 });

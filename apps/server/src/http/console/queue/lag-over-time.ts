@@ -1,6 +1,7 @@
 import type { LagHistory } from "@dt/console/answers";
+import { lagOf } from "@dt/mq/internal";
 import type { OffsetSeries } from "../../../gen/monitor.ts";
-import { SAMPLE_SECONDS } from "./offset-history.ts";
+import { SAMPLE_SECONDS, START } from "./offset-history.ts";
 
 /**
  * Computes each consumer group's lag on a topic from the nodes' offset series. `groupIds` are the topic's partitions.
@@ -25,11 +26,14 @@ export function lagOverTime(
     series.filter(({ consumerGroup }) => consumerGroup === ""),
     ({ partition }) => numbers.get(partition) ?? -1,
   );
-  const ends = new Map<number, (number | null)[]>();
-  /** Computed lazily, only for partitions that have consumers. */
-  const endsOf = (partition: number): (number | null)[] => {
-    const known = ends.get(partition) ?? offsetsOf(byPartition.get(partition) ?? []);
-    ends.set(partition, known);
+  const ranges = new Map<number, (number | null)[][]>();
+  /** The start and end offsets. Computed lazily, only for partitions that have consumers. */
+  const rangeOf = (partition: number): (number | null)[][] => {
+    const own = byPartition.get(partition) ?? [];
+    const known =
+      ranges.get(partition) ??
+      [START, ""].map((kind) => offsetsOf(own.filter(({ topic }) => topic === kind)));
+    ranges.set(partition, known);
     return known;
   };
   const consumers = Map.groupBy(
@@ -41,8 +45,13 @@ export function lagOverTime(
     consumers: Array.from(consumers, ([group, own]) => {
       const positions = Map.groupBy(own, ({ partition }) => partition);
       const lags = Array.from(positions, ([partition, same]) => {
-        const end = endsOf(partition);
-        return offsetsOf(same).map((offset, at) => lagOf(offset, end[at] ?? null));
+        const [starts = [], ends = []] = rangeOf(partition);
+        return offsetsOf(same).map((offset, at) => {
+          const [startOffset, nextOffset] = [starts[at] ?? 0, ends[at] ?? null];
+          return offset === null || nextOffset === null
+            ? null
+            : lagOf(offset, { startOffset, nextOffset });
+        });
       });
       return { group, lags: looks.map((_, at) => total(lags.map((lag) => lag[at] ?? null))) };
     }).toSorted((a, b) => (a.group < b.group ? -1 : 1)),
@@ -62,10 +71,6 @@ function valuesAt({ looks, offsets }: OffsetSeries, wanted: readonly number[]): 
 
 function higher(a: number | null, b: number | null): number | null {
   return a === null || b === null ? (a ?? b) : Math.max(a, b);
-}
-
-function lagOf(offset: number | null, end: number | null): number | null {
-  return offset === null || end === null ? null : Math.max(0, end - offset);
 }
 
 /** Returns null if no lag is known. */

@@ -1,14 +1,17 @@
 import type { RaftServer } from "@dt/raft";
-import { CoordinatorState, PartitionState, readPartitionName } from "@dt/mq/internal";
+import { PartitionState } from "@dt/mq/internal";
 import type { OffsetSeries } from "../../../gen/monitor.ts";
+import { localOffsets } from "../../../metrics/local-offsets.ts";
 
 /** The sampling interval, and the number of samples in an hour. */
 export const SAMPLE_SECONDS = 15;
 const KEPT_SAMPLES = 240;
+/** The `topic` of a series of start offsets. Nodes of 0.6.0 take it for the end offsets of a lagging replica, and ignore it. */
+export const START = "start";
 
 type Groups = ReturnType<RaftServer["groups"]>;
 
-/** Records the last hour's partition end offsets and consumer group offsets from this node's replicas. */
+/** Records the last hour's partition offsets and consumer group offsets from this node's replicas. */
 export class OffsetHistory {
   /** Only changes are stored, so an idle partition costs nothing. */
   #series = new Map<string, OffsetSeries>();
@@ -53,17 +56,15 @@ export class OffsetHistory {
       add(series, now, offset);
       this.#series.set(name, series);
     };
-    for (const { groupId, stateMachine } of this.#groups()) {
+    const groups = this.#groups();
+    for (const { groupId, stateMachine } of groups) {
       if (stateMachine instanceof PartitionState) {
         note("", "", groupId, stateMachine.nextOffset);
-      } else if (stateMachine instanceof CoordinatorState) {
-        for (const [consumerGroup, { positions }] of stateMachine.groups) {
-          for (const [name, { offset }] of positions) {
-            const { topic, partition } = readPartitionName(name);
-            note(consumerGroup, topic, partition, offset);
-          }
-        }
+        note("", START, groupId, stateMachine.startOffset);
       }
+    }
+    for (const { consumerGroup, topic, partition, offset } of localOffsets(groups)) {
+      note(consumerGroup, topic, partition, offset);
     }
   }
 }
