@@ -105,6 +105,7 @@ export type MqFault =
   | { readonly code: "DT_MQ_JOB_FAILED"; readonly reason: string }
   /**
    * The awaited job was canceled, removed, replaced or lost in a restore or recovery, was sent without `keepResult`, or its result has expired.
+   * A job that was sent just before the loss may have survived, and can still run.
    * Remedy: Send it with `keepResult`, or raise `resultRetentionMs`.
    */
   | { readonly code: "DT_MQ_JOB_GONE" }
@@ -187,7 +188,7 @@ function describe(fault: MqFault): string {
     case "DT_MQ_QUEUE_UNKNOWN":
       return `topic ${JSON.stringify(fault.topic)} has no work queue ${JSON.stringify(fault.queue)}`;
     case "DT_MQ_JOB_GONE":
-      return "the job has no result: it was removed or replaced, it was canceled, it was sent without keepResult, or its result has expired";
+      return "the job has no result: it was removed or replaced, it was canceled, it was sent without keepResult, its result has expired, or it was sent just before a recovery and may still run";
     case "DT_MQ_CLOSED":
       return "the producer, consumer or worker is closed";
     case "DT_MQ_BAD_REPLY":

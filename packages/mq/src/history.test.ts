@@ -18,17 +18,15 @@ test.each([
 });
 
 test.each([
-  ["7.0", false, [0, 1]],
-  ["7.0", true, [0]],
-  ["7.100", false, [0, 1, 2, 3]],
-  ["7.100", true, [0, 1, 2]],
-  ["7.300", true, [0, 1, 2, 3, 4]],
-])("only a strict check loses the uncommitted offsets of %s (%s)", (name, isStrict, kept) => {
+  ["7.0", [0]],
+  ["7.100", [0, 1, 2]],
+  ["7.300", [0, 1, 2, 3, 4]],
+])("loses the uncommitted offsets of %s", (name, kept) => {
   const histories = withUncommitted(
     withUncommitted(HISTORIES.slice(0, 1), 1).concat(HISTORIES.slice(1)),
     3,
   );
-  const current = offsetsFrom(name, 7, histories, isStrict);
+  const current = offsetsFrom(name, 7, histories);
   expect([0, 1, 2, 3, 4].filter((offset) => current(offset) === offset)).toEqual(kept);
 });
 

@@ -43,7 +43,7 @@ export function withUncommitted(histories: Histories, offset: number): Histories
   return all.length === histories.length ? histories : all;
 }
 
-/** Undoes `withUncommitted`, for readers that must not repeat a surviving message and for handles that must keep working. */
+/** Undoes `withUncommitted`, for readers that must not repeat a surviving message. */
 export function withoutUncommitted(histories: Histories): Histories {
   return histories.filter(({ term }, at) => histories[at + 1]?.term !== term);
 }
@@ -74,18 +74,16 @@ export const HISTORY_NAME: Rule = is.optional(is.matching("the history of a job"
 
 /**
  * Returns a function that replaces the offsets of the named history's lost messages with one that no message has.
- * With `isStrict`, the messages of `withUncommitted` count as lost too.
+ * The messages of `withUncommitted` count as lost, because their offsets may have named others.
  */
 export function offsetsFrom(
   name: string,
   groupId: number,
   histories: Histories,
-  isStrict: boolean = false,
 ): (offset: number) => number {
   const [ownGroupId, historyTerm = 0] = name.split(".").map(Number);
-  const starts = isStrict ? histories : withoutUncommitted(histories);
   return (offset) =>
-    ownGroupId !== groupId || isLost(starts, historyTerm, offset) ? NO_OFFSET : offset;
+    ownGroupId !== groupId || isLost(histories, historyTerm, offset) ? NO_OFFSET : offset;
 }
 
 /** The parent key in the cluster metadata: `mq/histories/<group id>`. */

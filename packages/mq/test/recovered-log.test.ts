@@ -46,8 +46,7 @@ async function start() {
     await applyRecovery(await planRecovery(join(directory, "1"), options));
     return open(1);
   };
-  const strict = mq.topic<number>("t").queue("q", { strictHandles: true });
-  return { members, survivor, others, open, recover, strict, queue, groupId, seen, kept };
+  return { members, survivor, others, open, recover, queue, groupId, seen, kept };
 }
 
 test("a recovery moves a running consumer back and ends the handles of lost jobs", async () => {
@@ -67,9 +66,9 @@ test.for([
   ["directly", false],
   ["after a restart without a majority", true],
 ] as const)(
-  "a former leader that is recovered %s delivers its uncommitted job, which no strict handle names",
+  "a former leader that is recovered %s delivers its uncommitted job, which no handle names",
   async ([, restarts]) => {
-    const { members, survivor, others, open, recover, strict, queue, groupId, seen, kept } =
+    const { members, survivor, others, open, recover, queue, groupId, seen, kept } =
       await start();
     const partition = survivor.raft.group(groupId)!;
     const leader = others.map(({ raft }) => raft.group(groupId)).find((each) => each?.isLeader);
@@ -95,19 +94,17 @@ test.for([
       await node.close();
     }
     await recover();
-    expect(await strict.get(lost)).toBeNull();
-    await expect(strict.result(lost)).rejects.toMatchObject({ code: "DT_MQ_JOB_GONE" });
-    expect(await strict.get({ partition: 0, offset: lost.offset })).toMatchObject({ value: 3 });
-    expect(await strict.get(kept)).toMatchObject({ value: 1 });
-    // The surviving job has an equal handle if its sender received a response.
-    expect(await queue.get(lost)).toMatchObject({ value: 3 });
+    expect(await queue.get(lost)).toBeNull();
+    await expect(queue.result(lost)).rejects.toMatchObject({ code: "DT_MQ_JOB_GONE" });
+    expect(await queue.get({ partition: 0, offset: lost.offset })).toMatchObject({ value: 3 });
+    expect(await queue.get(kept)).toMatchObject({ value: 1 });
     await queue.send(5);
     await expect.poll(() => seen).toEqual(["1", "2", "4", "3", "5"]);
   },
 );
 
-test("a strict queue does not apply the handle of a lost dead job to the job at its offset", async () => {
-  const { survivor, others, recover, strict, queue } = await start();
+test("a queue does not apply the handle of a lost dead job to the job at its offset", async () => {
+  const { survivor, others, recover, queue } = await start();
   await survivor.close();
   const { offset } = await queue.send(2);
   const worker = queue.worker({ maxTries: 1, deadLetterTopic: "dead", onError() {} });
@@ -118,12 +115,12 @@ test("a strict queue does not apply the handle of a lost dead job to the job at 
   });
   const dead = await until(async () => (await queue.list("dead")).jobs[0]);
   await Promise.all([worker.close(), running]);
-  await expect(strict.result(dead)).rejects.toMatchObject({ code: "DT_MQ_JOB_FAILED" });
+  await expect(queue.result(dead)).rejects.toMatchObject({ code: "DT_MQ_JOB_FAILED" });
   await Promise.all(others.map((node) => node.close()));
   await recover();
   const other = await queue.send(3);
   expect(other.offset).toBe(offset);
-  expect(await strict.cancel(dead)).toBe(false);
-  await expect(strict.result(dead)).rejects.toMatchObject({ code: "DT_MQ_JOB_GONE" });
+  expect(await queue.cancel(dead)).toBe(false);
+  await expect(queue.result(dead)).rejects.toMatchObject({ code: "DT_MQ_JOB_GONE" });
   expect(await queue.get(other)).toMatchObject({ value: 3 });
 });

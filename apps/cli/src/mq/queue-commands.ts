@@ -5,6 +5,7 @@ import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatTable, printOutput } from "../output.ts";
 import { parsePause } from "../amount.ts";
+import { confirmName } from "./confirm-name.ts";
 import { registerQueueControl } from "./queue-control.ts";
 import { withMq } from "./with-mq.ts";
 import { work, type WorkOptions } from "./work.ts";
@@ -66,8 +67,9 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
     .action((topic: string, options: AdminCommandOptions) => listQueues(context, topic, options));
   command("delete")
     .argument("<queue>", "queue name")
-    .description("delete a queue's progress; its workers then start from the oldest message")
-    .action((topic: string, name: string, options: AdminCommandOptions) =>
+    .option("--yes", "skip the confirmation", false)
+    .description("delete a queue's progress; its workers then rerun all retained jobs")
+    .action((topic: string, name: string, options: AdminCommandOptions & { yes: boolean }) =>
       deleteQueue(context, topic, name, options),
     );
   registerQueueControl(command, context);
@@ -90,8 +92,14 @@ async function deleteQueue(
   context: CliContext,
   topic: string,
   queue: string,
-  options: AdminCommandOptions,
+  options: AdminCommandOptions & { yes: boolean },
 ): Promise<void> {
+  if (!options.yes) {
+    const warning =
+      `this deletes the progress and the settings of ${queue}. Retention no longer keeps its jobs, and ` +
+      `a running or later worker reruns every job that ${topic} retains, including completed ones`;
+    await confirmName(context.terminal, warning, "queue", queue);
+  }
   const isDeleted = await withMq(context, options, false, (mq) => mq.deleteQueue(topic, queue));
   await printOutput(
     context,

@@ -11,11 +11,10 @@ import { CallFailure } from "../client/call-failure.ts";
 import { type ConnectOptions, withCluster } from "../client/connect.ts";
 import { nameCall } from "../failure.ts";
 import { formatJson, formatTable, printOutput } from "../output.ts";
-import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
 import { formatBytes, formatTime, parseBytes, parsePause, parseTime } from "../amount.ts";
-import { usageError } from "../cli-error.ts";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
+import { confirmName } from "./confirm-name.ts";
 
 interface SettingFlags extends AdminCommandOptions {
   readonly partitions?: number;
@@ -29,6 +28,12 @@ interface SettingFlags extends AdminCommandOptions {
   readonly minCompactionLag?: number;
   /** No `--timeout` forbids the wait for an interrupted creation. */
   readonly mayWait?: boolean;
+}
+
+interface TrimOptions extends AdminCommandOptions {
+  readonly partition: number;
+  readonly before: number;
+  readonly yes: boolean;
 }
 
 /** How long `TopicAdmin.discardInterrupted` waits at least. */
@@ -61,13 +66,15 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
     .argument("<topic>", "topic name")
     .option("--replicas <n>", "new replication factor, higher or lower", positiveInteger)
     .description("change a topic's retention or replication factor, or add partitions")
-    .action((name: string, options: SettingFlags) => changeTopic(context, name, options, false));
+    .option("--yes", "skip the confirmation for adding partitions to a topic with work queues", false)
+    .action((name: string, options: SettingFlags & { yes: boolean }) => alterTopic(context, name, options));
   command("trim")
     .argument("<topic>", "topic name")
     .requiredOption("--partition <n>", "partition number", wholeNumber)
     .requiredOption("--before <offset>", "offset of the first message to keep", wholeNumber)
+    .option("--yes", "skip the confirmation for deleting unfinished or failed jobs", false)
     .description("delete the oldest messages of a partition")
-    .action((name: string, options: AdminCommandOptions & { partition: number; before: number }) =>
+    .action((name: string, options: TrimOptions) =>
       trimTopic(context, name, options),
     );
   command("compact")
@@ -144,6 +151,21 @@ function settingsOf(flags: SettingFlags): Partial<PartitionOptions> {
     tombstoneRetentionMs: flags.tombstoneRetention,
     minCompactionLagMs: flags.minCompactionLag,
   });
+}
+
+async function alterTopic(context: CliContext, name: string, flags: SettingFlags & { yes: boolean }): Promise<void> {
+  const { partitions, yes } = flags;
+  if (
+    partitions !== undefined &&
+    !yes &&
+    (await withTopics(context, flags, true, (topics) => topics.wouldMoveJobs(name, partitions)))
+  ) {
+    const warning =
+      `added partitions move the keys and ids of ${name}, so a new job can overtake an unfinished one ` +
+      "with its key, and a job can run although its id was already sent";
+    await confirmName(context.terminal, warning, "topic", name);
+  }
+  await changeTopic(context, name, flags, false);
 }
 
 /** Creates or alters a topic, and shows the result. */
@@ -274,9 +296,14 @@ async function describeTopic(
 async function trimTopic(
   context: CliContext,
   name: string,
-  options: AdminCommandOptions & { partition: number; before: number },
+  options: TrimOptions,
 ): Promise<void> {
   const { partition, before } = options;
+  const hasJobs = (topics: TopicAdmin): Promise<boolean> => topics.hasJobsBefore(name, partition, before);
+  if (!options.yes && (await withTopics(context, options, true, hasJobs))) {
+    const warning = `this deletes the unfinished and failed jobs of ${name} before ${partition}/${before}, which then never run`;
+    await confirmName(context.terminal, warning, "topic", name);
+  }
   const startOffset = await withTopics(context, options, false, (topics) =>
     topics.trim(name, partition, before),
   );
@@ -312,19 +339,8 @@ async function deleteTopic(
 ): Promise<void> {
   await withTopics(context, options, true, (topics) => topics.get(name));
   if (!options.yes) {
-    await confirm(context, name);
+    await confirmName(context.terminal, `this deletes all messages of ${name}`, "topic", name);
   }
   await withTopics(context, options, false, (topics) => topics.delete(name));
   await printOutput(context, options, { topic: name, state: "deleted" }, () => `deleted ${name}\n`);
-}
-
-async function confirm({ terminal }: CliContext, name: string): Promise<void> {
-  const warning = `this deletes all messages of ${name}`;
-  if (canAsk(terminal)) {
-    const reply = await ask(terminal, `dt: ${warning}. Type the topic name to confirm: `);
-    if (reply.trim() === name) {
-      return;
-    }
-  }
-  throw usageError(`${warning}; nothing was changed. Pass --yes to confirm`);
 }

@@ -60,7 +60,7 @@ export class QueueControl {
     progress: new JobNotes(4 << 20),
     /** The `{ value }` or `{ error }` of a finished job, as JSON. */
     result: new JobNotes(16 << 20),
-    /** For a message with the id of an unfinished job: the offset of that job if the message was ignored, or "" if it has replaced it. */
+    /** For a message with the id of an unfinished job: the offset of that job if the message was ignored, or "" if it has replaced it. For a repeated id without `unique`: its own offset. */
     duplicate: new JobNotes(4 << 20),
     /** For an open job of `runNow`: its number of deliveries at that time. For a leased job: see `setFinal` and `LostTakes`. */
     next: new JobNotes(8 << 20),

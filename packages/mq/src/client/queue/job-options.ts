@@ -24,8 +24,8 @@ export interface QueueJobOptions extends AttemptOptions {
    * Makes `id` unique while the job is unfinished, and free afterwards. If such a job exists, this one is
    * ignored or replaces it. A running job is never replaced. Jobs with one id must have the same `key`, or
    * none. For an ignored job, `send` returns the position of the existing one. A dead job frees its id, and
-   * claims it again at a retry only if it is debounced. The header is `dt-unique`. Default: `id` deduplicates for
-   * an hour.
+   * claims it again at a retry only if it is debounced. The header is `dt-unique`. Default: a job is ignored if its
+   * `id` was sent within the last hour.
    *
    * `debounce` is like `replace`, but adds the job if the existing one is running. It starts when that attempt
    * has ended or its lease has expired, and replaces its retry. A dead version cannot be retried once a later one was sent.
@@ -50,7 +50,7 @@ type Name = keyof QueueJobOptions;
 
 const SCHEDULED: Readonly<Record<keyof ScheduledJobOptions, Declaration>> = {
   priority: { rule: is.oneOf(...PRIORITIES), header: JobHeader.priority, needs: Needs.index },
-  keepResult: { rule: is.boolean, header: JobHeader.keepResult, needs: Needs.control },
+  keepResult: { rule: is.boolean, header: JobHeader.keepResult },
   ...mapValues(ATTEMPT_RULES, (rule) => ({ rule, header: JobHeader.attempts })),
 };
 const OPTIONS: Readonly<Record<Name, Declaration>> = {
@@ -100,7 +100,7 @@ export function withoutJobOptions<T extends QueueJobOptions>(fields: T): Omit<T,
 }
 
 export function needsOf(options: QueueJobOptions): Needs {
-  let needs: number = options.unique === "debounce" ? Needs.debounce : Needs.nothing;
+  let needs: number = options.unique === "debounce" ? Needs.debounce : Needs.queue;
   for (const name of NAMES) {
     needs = options[name] ? Math.max(needs, OPTIONS[name].needs ?? needs) : needs;
   }

@@ -44,17 +44,13 @@ import {
   SINGLE_CALL,
   type QueueCalls,
 } from "./queue-calls.ts";
+import type { QueueSender } from "./queue-sender.ts";
 import type { ResultPolls } from "./result-polls.ts";
 
 /** Options of a queue handle. */
 export interface QueueOptions {
   /** The topic with the queue's dead jobs. Default: the one that its workers use. */
   readonly deadLetterTopic?: string | undefined;
-  /**
-   * After a recovery, all earlier handles past the survivor's commit index count as lost, even if their jobs survive and run.
-   * Otherwise a lost job's handle can name a surviving job. Default false.
-   */
-  readonly strictHandles?: boolean | undefined;
 }
 
 /** The settings of a queue and its jobs by state. Finished jobs count while the queue keeps them. */
@@ -98,6 +94,8 @@ export interface QueueParts {
   readonly jobs: QueueJobs;
   readonly deadLetters: DeadLetters;
   readonly results: ResultPolls;
+  /** The handles of one queue share it, so that a new handle needs no request before it sends. */
+  sender(): QueueSender;
 }
 
 const POSITION = { partition: is.integer(0), offset: is.integer(0) };
@@ -148,14 +146,14 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     this.name = queue;
     this.#parts = parts;
     this.#complete = complete;
-    const { deadLetterTopic, strictHandles } = resolveOptions(
+    const { deadLetterTopic } = resolveOptions(
       options,
-      { deadLetterTopic: null as string | null, strictHandles: false },
-      { deadLetterTopic: is.string, strictHandles: is.boolean },
+      { deadLetterTopic: null as string | null },
+      { deadLetterTopic: is.string },
       { queue, topics: [topic] },
     );
     this.#deadLetterTopic = deadLetterTopic;
-    this.#calls = strictHandles ? parts.calls.toStrict() : parts.calls;
+    this.#calls = parts.calls;
     this.#history = new JobHistory(this.#calls, (partition, job) => this.#toInfo(partition, job));
   }
 
@@ -251,7 +249,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       const reply: ResultReply | null = await checked
         .then(async () => {
           groupId ??= await this.#calls.groupOf(job.partition);
-          return this.#isStrictlyDead(job)
+          return job.deadLetter !== undefined
             ? this.#resultOfDead(job)
             : this.#parts.results.poll(this.#calls, groupId, wanted, signal);
         })
@@ -312,7 +310,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   async cancel(job: JobRef | string): Promise<boolean> {
     checker.check({ job }, typeof job === "string" ? { job: JOB_ID } : REF);
     await this.#checkName(MqCommand.changeJobs);
-    if (typeof job !== "string" && this.#isStrictlyDead(job)) {
+    if (typeof job !== "string" && job.deadLetter !== undefined) {
       return false;
     }
     const groupIds = (await partitionsOf(this.#calls, job)).map(([, groupId]) => groupId);
@@ -448,10 +446,6 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   /** A dead job's handle lacks the history of its own offset, which may name another job by now. */
-  #isStrictlyDead(job: JobRef): boolean {
-    return this.#calls.isStrict && job.deadLetter !== undefined;
-  }
-
   async #resultOfDead(job: JobRef): Promise<ResultReply> {
     const dead = await this.#find(job);
     const result = dead && JSON.stringify({ error: dead.lastError });
@@ -467,7 +461,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     const { partition, offset } = job.deadLetter ?? job;
     const topic = job.deadLetter === undefined ? this.topic : deadLetterTopic;
     const { groupId, histories } = await this.#parts.deadLetters.historiesOf(topic, partition);
-    return offsetsFrom(history, groupId, histories, this.#calls.isStrict)(offset) !== offset;
+    return offsetsFrom(history, groupId, histories)(offset) !== offset;
   }
 
   async #find(job: JobRef): Promise<JobInfo | null> {

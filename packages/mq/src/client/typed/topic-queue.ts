@@ -1,4 +1,5 @@
 import { is } from "@dt/codec/internal";
+import { JobHeader } from "../../batch/job-headers.ts";
 import { MAX_OFFSETS } from "../../command/queue.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
@@ -13,7 +14,7 @@ import {
   type QueueJobOptions,
 } from "../queue/job-options.ts";
 import { JobQueue, type QueueOptions, type QueueParts } from "../queue/job-queue.ts";
-import { Needs, QueueSender, sentJob, type SentJob } from "../queue/queue-sender.ts";
+import { Needs, sentJob, type QueueSender, type SentJob } from "../queue/queue-sender.ts";
 import type { JobOptions } from "../worker/as-job.ts";
 import type { Worker } from "../worker/worker.ts";
 import type { WorkerOptions } from "../worker/worker-options.ts";
@@ -21,7 +22,7 @@ import { TopicWorker } from "./readers.ts";
 import type { TypedSender } from "./typed-sender.ts";
 import type { ValueFormat } from "./value-format.ts";
 
-/** Options of `TopicQueue.send`. `priority`, `unique` and `keepResult` create the queue. */
+/** Options of `TopicQueue.send`. */
 export interface QueueSendOptions extends Omit<Message, "value">, JobOptions, QueueJobOptions {}
 
 /** A job of a typed queue. */
@@ -41,7 +42,7 @@ interface TopicParts<In, Out> {
 /** A work queue of a typed topic. Handlers return a `Result`. Every queue of the topic receives the jobs that are sent here. */
 export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobInfo<Out>, Result> {
   readonly #topic: TopicParts<In, Out>;
-  readonly #sender: QueueSender;
+  readonly #queueSender: () => QueueSender;
   readonly #workerOptions: WorkerOptions;
 
   constructor(parts: QueueParts, options: QueueOptions, topic: TopicParts<In, Out>) {
@@ -52,13 +53,14 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     }));
     const { deadLetterTopic } = options;
     this.#topic = topic;
-    this.#sender = new QueueSender(
-      options.strictHandles === true ? parts.calls.toStrict() : parts.calls,
-    );
+    this.#queueSender = () => parts.sender();
     this.#workerOptions = deadLetterTopic === undefined ? {} : { deadLetterTopic };
   }
 
-  /** Sends a job, like `Topic.send`. For a unique job, it rejects with DT_RAFT_OUTCOME_UNKNOWN if it cannot tell the outcome. */
+  /**
+   * Sends a job, like `Topic.send`. It creates the queue, so that the job waits for the first worker.
+   * For a job with an id, it rejects with DT_RAFT_OUTCOME_UNKNOWN if it cannot tell the outcome.
+   */
   async send(value: In, options: QueueSendOptions = {}): Promise<SentJob> {
     checker.check({ options }, { options: is.object });
     const [job] = await this.sendBatch([{ ...options, value }]);
@@ -73,18 +75,16 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     const messages = jobs.map((job) => this.#toMessage(job));
     const needs = jobs.reduce<Needs>(
       (most, job) => Math.max(most, needsOf(job)) as Needs,
-      Needs.nothing,
+      messages.some(hasId) ? Needs.index : Needs.queue,
     );
-    const uniques = jobs.map(isUnique);
+    const queue = this.#queueSender();
     const sender = this.#topic.sender();
     const valid = this.#topic.format.check(messages);
-    const ready =
-      needs === Needs.nothing ? valid : Promise.all([valid, this.#sender.prepare(needs)]);
+    const ready = Promise.all([valid, queue.prepare(needs)]);
     const parts: Promise<Sent>[] = [];
     // The outcomes of one part are fetched before the notes of later parts can displace them.
     for (let at = 0; at === 0 || at < messages.length; at += MAX_OFFSETS) {
-      const end = at + MAX_OFFSETS;
-      parts.push(this.#sendPart(sender, ready, messages.slice(at, end), uniques.slice(at, end)));
+      parts.push(this.#sendPart(sender, queue, ready, messages.slice(at, at + MAX_OFFSETS)));
     }
     const all = await Promise.all(parts);
     const results = all.flatMap(({ deliveries }) => deliveries);
@@ -104,13 +104,13 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
 
   async #sendPart(
     sender: TypedSender,
-    ready: Promise<unknown> | null,
+    queue: QueueSender,
+    ready: Promise<unknown>,
     messages: readonly Message[],
-    uniques: readonly boolean[],
   ): Promise<Sent> {
-    const count = uniques.filter(Boolean).length;
-    const reserved = count === 0 ? null : this.#sender.reserve(count);
-    const release = (): void => void reserved?.then(() => this.#sender.release(count));
+    const count = messages.filter(hasId).length;
+    const reserved = count === 0 ? null : queue.reserve(count);
+    const release = (): void => void reserved?.then(() => queue.release(count));
     const deliveries = await sender
       .send(reserved === null ? ready : Promise.all([ready, reserved]), (producer) =>
         Promise.allSettled(messages.map((each) => producer.sendJob(this.topic, each))),
@@ -124,8 +124,12 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
         if (result.status === "rejected") {
           return [];
         }
-        return uniques[at] === true
-          ? this.#sender.outcomeOf(result.value)
+        const message = required(messages[at], "the message of a delivery");
+        if (!queue.accepts(message.headers?.[JobHeader.tag])) {
+          return Promise.resolve(sentJob(result.value, "ignored"));
+        }
+        return hasId(message)
+          ? queue.outcomeOf(result.value)
           : Promise.resolve(sentJob(result.value, "added"));
       }),
     );
@@ -145,7 +149,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobIn
     if ((job.runAt ?? null) !== null && (job.delayMs ?? null) !== null) {
       problems.push("runAt: cannot be combined with delayMs");
     }
-    if (isUnique(job) && (job.id ?? null) === null) {
+    if ((job.unique ?? null) !== null && (job.id ?? null) === null) {
       problems.push("unique: requires an id");
     }
     checker.check(job, JOB_RULES, problems);
@@ -160,6 +164,6 @@ interface Sent {
   readonly outcomes: Promise<SentJob[]>;
 }
 
-function isUnique({ unique }: QueueJobOptions): boolean {
-  return (unique ?? null) !== null;
+function hasId({ headers }: Message): boolean {
+  return (headers?.[JobHeader.id] ?? null) !== null;
 }
