@@ -34,7 +34,7 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
   ["mq job remove", "orders --at 0/1 --queue mail", /^delete-jobs orders removed the job/u],
   ["mq job abort", "orders c --queue mail", /^delete-jobs orders aborted a job of mail$/u],
   ["mq queue drain", "orders mail", /^delete-jobs orders drained the .* jobs of mail$/u],
-  ["mq queue delete", "orders mail", /^delete-jobs orders deleted the queue mail$/u],
+  ["mq queue delete", "orders mail --yes", /^delete-jobs orders deleted the queue mail$/u],
   ["mq schedule set", "orders daily x --cron @daily", /^schedule orders set daily$/u],
   ["mq schedule pause", "orders daily", /^schedule orders pause daily$/u],
   ["mq schedule resume", "orders daily", /^schedule orders resume daily$/u],

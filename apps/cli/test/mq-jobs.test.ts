@@ -180,3 +180,26 @@ it("postpones a job, returns its result, and retries a dead one", async () => {
   worker.kill("SIGINT");
   expect(await worker.finished()).toMatchObject({ code: 0, stdout: "" });
 });
+
+it("asks before a command deletes, reruns or reorders jobs, and only then", async () => {
+  const call = (line: string): Promise<Finished> => dt(line.split(" "));
+  await call("topic create asks");
+  await call("produce asks a b c");
+  expect(await call("topic trim asks --partition 0 --before 1")).toMatchObject({ code: 0 });
+  await call("queue set asks q");
+  await call("job remove asks --queue q --at 0/1");
+  expect(await call("topic trim asks --partition 0 --before 1")).toMatchObject({ code: 0 });
+  expect(await call("topic alter asks --partitions 1")).toMatchObject({ code: 0 });
+  for (const [line, consequence] of [
+    ["topic trim asks --partition 0 --before 3", "never run"],
+    ["topic alter asks --partitions 2", "move the keys and ids"],
+    ["queue delete asks q", "reruns every job"],
+  ] as const) {
+    expect(await call(line)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(consequence) as string,
+    });
+    expect(await call(`${line} --yes`)).toMatchObject({ code: 0 });
+  }
+  expect(await call("topic alter asks --partitions 3")).toMatchObject({ code: 0 });
+});

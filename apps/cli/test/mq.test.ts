@@ -48,7 +48,13 @@ it("creates a topic, and prints the messages that were sent", async () => {
 it("controls only a queue that exists, which dt mq queue set can create", async () => {
   await dt(["topic", "create", "unworked"]);
   for (const command of ["pause", "resume", "drain", "delete"]) {
-    const { code, stdout, stderr } = await dt(["queue", command, "unworked", "mial"]);
+    const { code, stdout, stderr } = await dt([
+      "queue",
+      command,
+      "unworked",
+      "mial",
+      ...(command === "delete" ? ["--yes"] : []),
+    ]);
     expect(code).toBe(CliExit.notFound);
     expect(stdout + stderr).toContain(command === "delete" ? "no such queue" : "DT_CLI_NO_QUEUE");
   }
@@ -240,8 +246,8 @@ it("runs a command for each message, and retries it on failure", async () => {
     "good 1 jobs/0/0",
   ]);
   expect(process.stderr).toContain("sh exited with 1 at jobs/0/1");
-  expect((await dt(["queue", "delete", "jobs", "q"])).stdout).toBe("deleted q\n");
-  expect((await dt(["queue", "delete", "jobs", "q"])).stdout).toBe("no such queue: q\n");
+  expect((await dt(["queue", "delete", "jobs", "q", "--yes"])).stdout).toBe("deleted q\n");
+  expect((await dt(["queue", "delete", "jobs", "q", "--yes"])).stdout).toBe("no such queue: q\n");
 });
 
 it("leaves messages in the queue if the worker cannot process any", async () => {

@@ -229,7 +229,7 @@ test("dt mq with jobs", async () => {
   await run(`
     mq queue list jobs
     mq queue status jobs mail
-    mq queue delete jobs mail`);
+    mq queue delete jobs mail --yes`);
 });
 
 test("dt rpc replay", async () => {

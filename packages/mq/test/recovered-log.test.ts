@@ -68,8 +68,7 @@ test.for([
 ] as const)(
   "a former leader that is recovered %s delivers its uncommitted job, which no handle names",
   async ([, restarts]) => {
-    const { members, survivor, others, open, recover, queue, groupId, seen, kept } =
-      await start();
+    const { members, survivor, others, open, recover, queue, groupId, seen, kept } = await start();
     const partition = survivor.raft.group(groupId)!;
     const leader = others.map(({ raft }) => raft.group(groupId)).find((each) => each?.isLeader);
     await leader?.transferLeadership(1);

@@ -66,17 +66,21 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
     .argument("<topic>", "topic name")
     .option("--replicas <n>", "new replication factor, higher or lower", positiveInteger)
     .description("change a topic's retention or replication factor, or add partitions")
-    .option("--yes", "skip the confirmation for adding partitions to a topic with work queues", false)
-    .action((name: string, options: SettingFlags & { yes: boolean }) => alterTopic(context, name, options));
+    .option(
+      "--yes",
+      "skip the confirmation for adding partitions to a topic with work queues",
+      false,
+    )
+    .action((name: string, options: SettingFlags & { yes: boolean }) =>
+      alterTopic(context, name, options),
+    );
   command("trim")
     .argument("<topic>", "topic name")
     .requiredOption("--partition <n>", "partition number", wholeNumber)
     .requiredOption("--before <offset>", "offset of the first message to keep", wholeNumber)
     .option("--yes", "skip the confirmation for deleting unfinished or failed jobs", false)
     .description("delete the oldest messages of a partition")
-    .action((name: string, options: TrimOptions) =>
-      trimTopic(context, name, options),
-    );
+    .action((name: string, options: TrimOptions) => trimTopic(context, name, options));
   command("compact")
     .argument("<topic>", "topic name")
     .description("compact a topic now, and wait until it is done")
@@ -153,7 +157,11 @@ function settingsOf(flags: SettingFlags): Partial<PartitionOptions> {
   });
 }
 
-async function alterTopic(context: CliContext, name: string, flags: SettingFlags & { yes: boolean }): Promise<void> {
+async function alterTopic(
+  context: CliContext,
+  name: string,
+  flags: SettingFlags & { yes: boolean },
+): Promise<void> {
   const { partitions, yes } = flags;
   if (
     partitions !== undefined &&
@@ -293,13 +301,10 @@ async function describeTopic(
   await print(stdout, formatTable(head, rows));
 }
 
-async function trimTopic(
-  context: CliContext,
-  name: string,
-  options: TrimOptions,
-): Promise<void> {
+async function trimTopic(context: CliContext, name: string, options: TrimOptions): Promise<void> {
   const { partition, before } = options;
-  const hasJobs = (topics: TopicAdmin): Promise<boolean> => topics.hasJobsBefore(name, partition, before);
+  const hasJobs = (topics: TopicAdmin): Promise<boolean> =>
+    topics.hasJobsBefore(name, partition, before);
   if (!options.yes && (await withTopics(context, options, true, hasJobs))) {
     const warning = `this deletes the unfinished and failed jobs of ${name} before ${partition}/${before}, which then never run`;
     await confirmName(context.terminal, warning, "topic", name);
