@@ -139,6 +139,7 @@ describe("JSON", () => {
     expectTypeOf(topic).toEqualTypeOf<
       Topic<{ at: Date; tags?: string[] }, { at: string; tags?: string[] }>
     >();
+    expectTypeOf(topic.queue<Date>("q")).toHaveProperty("result").returns.resolves.toBeString();
     await topic.send({ at: new Date(0) });
     await using consumer = topic.consumer({ from: "earliest" });
     const { value } = await consumer[Symbol.asyncIterator]().next();

@@ -4,6 +4,7 @@ import { MAX_OFFSETS } from "../../command/queue.ts";
 import type { Delivery } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
 import { required } from "../../required.ts";
+import type { AsJson } from "../json-value.ts";
 import type { Message } from "../producer/message.ts";
 import type { JobInfo } from "../queue/job-info.ts";
 import {
@@ -40,7 +41,10 @@ interface TopicParts<In, Out> {
 }
 
 /** A work queue of a typed topic. Handlers return a `Result`. Every queue of the topic receives the jobs that are sent here. */
-export class TopicQueue<In, Out = In, Result = void> extends JobQueue<TypedJobInfo<Out>, Result> {
+export class TopicQueue<In, Out = In, Result = void> extends JobQueue<
+  TypedJobInfo<Out>,
+  AsJson<Result>
+> {
   readonly #topic: TopicParts<In, Out>;
   readonly #queueSender: () => QueueSender;
   readonly #workerOptions: WorkerOptions;
