@@ -34,31 +34,40 @@ async function start() {
     return next === 0 ? undefined : compact(next);
   };
   const followerId = (leader.nodeId % 3) + 1;
-  const leaveFollower = async (bytes: number): Promise<void> => {
-    cluster.spareBytes.set(followerId, bytes);
+  const leaveFollowers = async (bytes: number): Promise<void> => {
+    cluster.spareBytes.set(followerId, bytes).set((followerId % 3) + 1, bytes);
     await until(() => group.spareBytes === bytes);
   };
   await until(() => group.status().level > 1);
   await overwrite(60);
   await compact();
-  return { cluster, followerId, group, state, send, overwrite, compact, leaveFollower };
+  return { cluster, followerId, group, state, send, overwrite, compact, leaveFollowers };
 }
 
-it("starts a pass early when a follower's disk is short", async () => {
-  const { state, overwrite, leaveFollower } = await start();
-  await leaveFollower(9e6);
+it("starts a pass early when the followers' disks are short", async () => {
+  const { state, overwrite, leaveFollowers } = await start();
+  await leaveFollowers(9e6);
   await overwrite(25);
   await until(() => state.compacted.endOffset > 60);
 });
 
+it("runs a pass that fits on a quorum", async () => {
+  const { cluster, followerId, state, overwrite, compact, leaveFollowers } = await start();
+  await leaveFollowers(5e6);
+  cluster.spareBytes.set(followerId, 1e9);
+  await overwrite(30);
+  await compact();
+  expect(state.compacted.endOffset).toBe(90);
+});
+
 it("writes nothing for a pass that does not fit, and retries it as soon as it does", async () => {
-  const { state, overwrite, compact, leaveFollower } = await start();
-  await leaveFollower(5e6);
+  const { state, overwrite, compact, leaveFollowers } = await start();
+  await leaveFollowers(5e6);
   await overwrite(30);
   const before = [...state.compacted.chunks];
   await expect(compact()).rejects.toMatchObject({ remoteCode: "DT_MQ_NO_SPACE" });
   expect(state.compacted.chunks).toEqual(before);
-  await leaveFollower(7e6);
+  await leaveFollowers(7e6);
   await until(
     "a retry before the pause after a failure ends",
     () => state.compacted.endOffset === 90,
@@ -67,15 +76,15 @@ it("writes nothing for a pass that does not fit, and retries it as soon as it do
 });
 
 it("keeps the space that becomes free after a pass has started", async () => {
-  const { group, send, compact, leaveFollower } = await start();
-  await leaveFollower(1e6);
+  const { group, send, compact, leaveFollowers } = await start();
+  await leaveFollowers(1e6);
   const freed = Promise.withResolvers<void>();
   const checkpoint = vi
     .spyOn(group, "takeSnapshot")
     .mockImplementationOnce(() => freed.promise.then(() => group.takeSnapshot()));
   const pass = compact();
   await until(() => checkpoint.mock.calls.length > 0);
-  await leaveFollower(7e6);
+  await leaveFollowers(7e6);
   const duringPass = await send(0);
   freed.resolve();
   await pass;
@@ -83,9 +92,9 @@ it("keeps the space that becomes free after a pass has started", async () => {
 });
 
 it("accepts tombstones from the reserve, so that a pass fits again", async () => {
-  const { cluster, followerId, group, state, send, compact, leaveFollower } = await start();
-  cluster.fullNodes.add(followerId);
-  await leaveFollower(1e6);
+  const { cluster, followerId, group, state, send, compact, leaveFollowers } = await start();
+  cluster.fullNodes.add(followerId).add((followerId % 3) + 1);
+  await leaveFollowers(1e6);
   await until(() => group.lacksSpace);
   expect(await send(0)).toBe("DT_MQ_NO_SPACE");
   for (let key = 0; key < 55; key++) {
@@ -93,6 +102,6 @@ it("accepts tombstones from the reserve, so that a pass fits again", async () =>
   }
   await compact();
   expect(state.retainedBytes).toBeLessThan(600_000);
-  await leaveFollower(0);
+  await leaveFollowers(0);
   expect(await send(59, null)).toBe("DT_MQ_NO_SPACE");
 });

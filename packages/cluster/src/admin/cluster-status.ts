@@ -26,6 +26,8 @@ interface GroupOnNode {
   readonly phase: string;
   /** The replica runs, but does not hear from the group's leader. It cannot vote for that leader's entries. */
   readonly isCutOff?: true;
+  /** The replica gets no entries, because its disk is nearly full. It catches up when it has space. */
+  readonly isPaused?: true;
 }
 
 /** The status of one group. */
@@ -142,9 +144,11 @@ const CUT_OFF_MS = 2000;
 function onNode(
   { nodeId, phase, leaderlessMs }: Pick<Found, "nodeId" | "phase" | "leaderlessMs">,
   leaderId: number,
+  paused: readonly number[] = [],
 ): GroupOnNode {
   const isCutOff = phase === "running" && leaderId !== 0 && leaderlessMs > CUT_OFF_MS;
-  return { nodeId, phase, ...(isCutOff && { isCutOff }) };
+  const isPaused = paused.includes(nodeId);
+  return { nodeId, phase, ...(isCutOff && { isCutOff }), ...(isPaused && { isPaused }) };
 }
 
 function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]): GroupRow {
@@ -229,9 +233,10 @@ function rowOf(
   const voters = (leads ?? found.find((each) => each.voters.length > 0))?.voters ?? [];
   const hasWitness = entry?.witness !== undefined;
   const leaderId = leads?.leaderId ?? 0;
+  const paused = leads?.paused?.nodeIds;
   const running: readonly NodeFacts[] = found
     .filter(({ phase }) => phase === "running")
-    .map((each) => ({ ...each, ...onNode(each, leaderId) }));
+    .map((each) => ({ ...each, ...onNode(each, leaderId, paused) }));
   const there = running.map(({ nodeId }) => nodeId);
   const lacksRecord = withoutWitness.has(groupId);
   const recordSpare = lacksRecord
@@ -273,7 +278,7 @@ function rowOf(
     lacksRecord,
     leaderId,
     ...(leaderZones && { leaderZones }),
-    nodes: found.map((each) => onNode(each, leaderId)),
+    nodes: found.map((each) => onNode(each, leaderId, paused)),
     outlook: { ...health, advice: entry?.state === "wanted" ? advice : "" },
     problems: problemsOf(found),
   };

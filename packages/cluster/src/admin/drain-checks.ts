@@ -39,12 +39,12 @@ export function checkQuorums(
     if (state === "removed" || voters.length < 2 || !voters.some((id) => ids.includes(id))) {
       return [];
     }
-    // A replica that has failed or is cut off does not vote. The other nodes matter for the witness.
+    // A replica that has failed, is cut off or is paused does not vote. The other nodes matter for the witness.
     const others = config
       .flatMap((row) => row.nodes)
       .filter(({ nodeId }) => !voters.includes(nodeId));
-    const up = [...nodes, ...others].flatMap(({ nodeId, phase, isCutOff }) =>
-      phase === "running" && !isCutOff && !absent.includes(nodeId) ? nodeId : [],
+    const up = [...nodes, ...others].flatMap(({ nodeId, phase, isCutOff, isPaused }) =>
+      phase === "running" && !isCutOff && !isPaused && !absent.includes(nodeId) ? nodeId : [],
     );
     return (sparesWith([...config, group], new Set(up)).get(groupId) ?? 0) < 0 ? groupId : [];
   });

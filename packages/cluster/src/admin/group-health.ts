@@ -34,15 +34,18 @@ export interface GroupFacts {
   readonly abandoned?: readonly number[];
 }
 
-export type NodeFacts = { readonly nodeId: number; readonly isCutOff?: true | undefined } & Pick<
-  ReportedGroup,
-  "term" | "lag" | "aloneMs" | "leaderlessMs" | "witnessFault"
->;
+export type NodeFacts = {
+  readonly nodeId: number;
+  readonly isCutOff?: true | undefined;
+  readonly isPaused?: true | undefined;
+} & Pick<ReportedGroup, "term" | "lag" | "aloneMs" | "leaderlessMs" | "witnessFault">;
 
 export function healthOf(facts: GroupFacts): GroupHealth {
   const { running, leaderId, voters } = facts;
   const leader = running.find(({ nodeId }) => nodeId === leaderId) ?? null;
-  const up = running.filter(({ nodeId, isCutOff }) => voters.includes(nodeId) && !isCutOff).length;
+  const up = running.filter(
+    ({ nodeId, isCutOff, isPaused }) => voters.includes(nodeId) && !isCutOff && !isPaused,
+  ).length;
   const { aloneMs = 0, lag = 0 } = leader ?? {};
   const term = Math.max(0, ...running.map((each) => each.term));
   if (leader === null && leaderId !== 0) {
@@ -101,6 +104,10 @@ function adviceOnDegraded(
   { voters, leaderId, running, abandoned = [] }: GroupFacts,
   aloneMs: number,
 ): string {
+  const paused = running.flatMap(({ nodeId, isPaused }) => (isPaused ? nodeId : []));
+  if (paused.length > 0) {
+    return `${nodes(paused)} gets no new messages, because its disk is nearly full. Free its disk, trim topics, or replace the node`;
+  }
   if (aloneMs === 0) {
     return "";
   }

@@ -129,6 +129,8 @@ export interface GroupReport {
   readonly leaderId: number;
   /** Null if the replica is not running. */
   readonly status: GroupStatus | null;
+  /** On the leader: the replicas that get no entries, because their disks are nearly full. @internal */
+  readonly paused: readonly number[];
 }
 
 const RETRY_MS = 1000;
@@ -223,6 +225,7 @@ export class GroupReconciler {
           voters: replica.group === null ? [] : replicasOf(replica.group.configuration),
           leaderId: replica.group?.leader()?.nodeId ?? 0,
           status: replica.group?.status() ?? null,
+          paused: replica.group?.pausedReplicas() ?? [],
         };
       });
   }

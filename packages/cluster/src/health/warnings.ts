@@ -31,6 +31,18 @@ export function warningsOf(reports: readonly NodeReport[], down: readonly number
       warnings.push(`the clock of node ${nodeId} is ${offset} the other nodes`);
     }
   }
+  const paused = reports.flatMap(({ groups }) =>
+    groups.flatMap((each) => each.paused?.nodeIds ?? []),
+  );
+  for (const [nodeId, { length }] of Map.groupBy(
+    paused.toSorted((a, b) => a - b),
+    (id) => id,
+  )) {
+    const partitions = length === 1 ? "1 partition continues" : `${length} partitions continue`;
+    warnings.push(
+      `the disk of node ${nodeId} is nearly full, so ${partitions} without it; free its disk, trim topics, or replace the node`,
+    );
+  }
   if (all.some(({ ignoresRoles }) => ignoresRoles === true)) {
     warnings.push(
       "permissions are not enforced, so every login can change all data; run dt auth enable",

@@ -76,8 +76,8 @@ export class SpaceReserve {
       this.#logger.warn(
         { freeBytes, reservedBytes: reservedBytes(space) },
         isTouched
-          ? "disk is nearly full; partitions are rejecting new messages"
-          : "disk space is available again; partitions are accepting messages",
+          ? "disk is nearly full; this node stores no new messages"
+          : "disk space is available again; this node stores messages",
       );
     }
   }

@@ -72,6 +72,11 @@ export class PartitionState implements StateMachine<number> {
     return this.#spareBytes?.();
   }
 
+  /** @internal */
+  get pausesFullReplicas(): boolean {
+    return true;
+  }
+
   get lacksSpace(): boolean {
     return !this.#hasSpace();
   }

@@ -127,6 +127,8 @@ export interface Heartbeat {
   readonly isLeaseless?: boolean;
   /** Trailing field. Term of the entry at `leaderCommitIndex`; 0 = unknown. */
   readonly commitTerm?: number;
+  /** Trailing field, set by the host. The `firstRetainedIndex` of the leader's state machine; 0 = unknown. */
+  readonly retainedIndex?: number;
 }
 
 export interface HeartbeatReply {

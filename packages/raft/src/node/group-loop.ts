@@ -104,6 +104,8 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const { kind } = message;
     if (kind === MessageKind.heartbeatReply) {
       disk.onReply(message);
+    } else if (kind === MessageKind.heartbeat) {
+      disk.onHeartbeat(message);
     }
     try {
       if (!this.#isInTurn && availability.stopped === null) {

@@ -152,6 +152,7 @@ export function makeGroupParts<R>(
     logger,
     nowMs,
     loopDelayMs: () => deps.ticker?.delayMs ?? 0,
+    hasStuckRetry: () => sessions?.running?.hasStuckRetry(nowMs()) === true,
   });
   if (tasks !== null) {
     tasks.onSpace = (error) => {
@@ -213,7 +214,7 @@ export function makeGroupParts<R>(
   });
   const integrity = new ReplicaIntegrity({ config, deps, core, catalog: opened.catalog });
   const inspector = new ReplicaInspector({ config, deps, core, applies, integrity, tasks });
-  const shared = { core, applies, signal, inspector, integrity, onInput };
+  const shared = { core, applies, disk, signal, inspector, integrity, onInput };
   const snapshots = makeSnapshotStage(config, deps, opened, shared, tasks, events);
   const executor = new OutputExecutor({
     core,
@@ -271,11 +272,14 @@ function makeSnapshotStage<R>(
   { groupId, incarnation, log, options, stateMachine }: BaseGroupConfig<R>,
   { clock, logger, transport, snapshotSlots = new SnapshotSlots() }: GroupDeps,
   { catalog, target, sessions, durable }: OpenedState,
-  parts: Pick<GroupParts<R>, "core" | "applies" | "signal" | "inspector" | "integrity" | "onInput">,
+  parts: Pick<
+    GroupParts<R>,
+    "core" | "applies" | "disk" | "signal" | "inspector" | "integrity" | "onInput"
+  >,
   tasks: MachineTasks | null,
   events: GroupPartsEvents,
 ): SnapshotStage | null {
-  const { core, applies, signal, inspector, onInput } = parts;
+  const { core, applies, disk, signal, inspector, onInput } = parts;
   if (catalog === null || target === null) {
     return null;
   }
@@ -298,7 +302,8 @@ function makeSnapshotStage<R>(
         ? undefined
         : () => tasks.run("sync", () => tasks.untilSpace(() => durable.sync()).catch(onSyncFailed)),
     target: tasks?.guard(target) ?? target,
-    firstRetainedIndex: stateMachine.firstRetainedIndex?.bind(stateMachine) ?? (() => Infinity),
+    firstRetainedIndex: () =>
+      Math.max(stateMachine.firstRetainedIndex?.() ?? Infinity, disk.deletedBeforeIndex),
     stateMachine,
     inspector,
     integrity: parts.integrity,

@@ -62,6 +62,34 @@ describe("a call in a session", () => {
     }
   });
 
+  test.for([1, 3])(
+    "whose retry writes late and outside its context is applied once on %i nodes",
+    async (size) => {
+      const cluster = await started(size);
+      const { group, machine, id: leaderId } = await cluster.leader();
+      const session = await open(cluster, group);
+      await end(cluster, cluster.call(group, id(session, 1), "once"));
+      let hasResponded = false;
+      group.inSession(
+        id(session, 1),
+        () => {},
+        { fail: () => {} },
+        () => hasResponded,
+      );
+      expect(await end(cluster, cluster.propose(group, "other"))).toBe("DT_RAFT_NOT_READY");
+      await cluster.run(60_000);
+      expect(await end(cluster, cluster.propose(group, "once"))).toBe(
+        size === 1 ? "DT_RAFT_NOT_READY" : "DT_RAFT_NOT_LEADER",
+      );
+      // Another node continues while the handler still runs.
+      hasResponded = size === 1;
+      const next = size === 1 ? await cluster.leader() : await cluster.runUntilOther(leaderId);
+      expect(await end(cluster, cluster.propose(next.group, "later"))).toBe("result 2");
+      await cluster.run(1000);
+      expect(machine.items).toEqual(["once", "later"]);
+    },
+  );
+
   test("has one entry, and a second proposal from the same handler is rejected", async () => {
     const cluster = await started(1);
     const { group, machine } = await cluster.leader();

@@ -63,16 +63,23 @@ export class SimulatedClient {
     const request = write(cluster.random);
     const sequence = ++this.#sequence;
     const hasRun = await this.#retry<boolean>(false, (running, respond, { replica }) => {
+      let hasResponded = false;
       const end: Respond<boolean> = (response) => {
+        hasResponded = true;
         if (response === true) {
           history.index = Math.max(history.index, replica.progress.index);
         }
         respond(response);
       };
       const handle = (): void => this.#send(running, request, WRITE, end);
-      running.group.inSession({ ...session, sequence, answered: sequence }, handle, {
-        fail: () => respond(null),
-      });
+      running.group.inSession(
+        { ...session, sequence, answered: sequence },
+        handle,
+        {
+          fail: () => respond(null),
+        },
+        () => hasResponded,
+      );
     });
     history[hasRun ? "answered" : "unknown"]++;
   }

@@ -45,7 +45,7 @@ export async function checkDuringFault(
     groups.every((group) => group.subject !== subject || due.includes(group));
   await world.sleep(ONSET_MS);
   const problems = await Promise.all([
-    stalledActivities(app, isDue).then((names) => reportCauses(app, victims, names)),
+    stalledActivities(app, isDue),
     world.waitFor(SERVE_MS, () =>
       groupsOn(cluster.machines)
         .filter(
@@ -65,29 +65,6 @@ export async function checkDuringFault(
   if ("kafka" in cluster.layout.settings) {
     await checkBrokers(cluster, groups[0]);
   }
-}
-
-/** Reports the stalled activities that have a recognized cause, and returns the others. */
-function reportCauses(
-  { cluster, activities }: Application,
-  victims: readonly Machine[],
-  names: readonly string[],
-): string[] {
-  const full = groupsOn(cluster.machines).flatMap(({ entry, subject, voters }) =>
-    entry?.kind === "partition" &&
-    victims.some(({ disk, nodeId }) => disk.isFull && voters.includes(nodeId))
-      ? subject
-      : [],
-  );
-  return names.filter((name) => {
-    const needs = activities.find((each) => each.name === name)?.needs ?? [];
-    const isFull = full.includes(needs[0] ?? "");
-    if (isFull) {
-      const cause = "one replica of a partition has a full disk";
-      cluster.world.fail("liveness", `a quorum does not serve, because ${cause}`);
-    }
-    return !isFull;
-  });
 }
 
 /** A node that names only itself keeps its Kafka clients, so it must be a majority alone. */

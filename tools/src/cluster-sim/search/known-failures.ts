@@ -20,13 +20,6 @@ export interface Finding {
  */
 export const KNOWN_FAILURES: readonly Finding[] = [
   {
-    id: "one-full-disk-stops-a-topic",
-    failure:
-      /^liveness: a quorum does not serve, because one replica of a partition has a full disk/u,
-    focus: ["messages", "full-disk", "balance"],
-    seed: 1,
-  },
-  {
     id: "stalled-worker-uses-the-only-attempt",
     failure: /^jobs: one-attempt job \S+ vanished after its worker stalled$/u,
     focus: ["jobs", "clients", "balance"],

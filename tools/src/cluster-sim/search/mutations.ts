@@ -30,6 +30,19 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 3,
   },
   {
+    id: "one-full-disk-stops-a-topic",
+    patches: [
+      {
+        file: "raft/node/disk/disk-handover.js",
+        find: "this.#peers.isLow(nowMs()) && !core.hasSpaceQuorum()",
+        replace: "this.#peers.isLow(nowMs())",
+      },
+    ],
+    failure: /^liveness: unavailable during full-disk/u,
+    focus: ["messages", "full-disk", "balance"],
+    seed: 1,
+  },
+  {
     id: "interrupted-creation-blocks-the-topic",
     patches: [
       {

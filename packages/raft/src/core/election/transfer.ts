@@ -87,6 +87,7 @@ export function successors(s: CoreState): Peer[] {
     (peer) =>
       canLead(s, peer) &&
       peer.applyMs < STALLED_MS &&
+      !peer.isPaused &&
       s.nowMs - peer.heardMs < s.options.electionTimeoutMinMs,
   );
 }

@@ -91,6 +91,11 @@ export class Peer {
   sinceMs = -1;
   /** Its `HeartbeatReply.applyMs`. */
   applyMs = 0;
+  /** It reported that it is low on disk space. These three fields belong to low-space.ts. */
+  isLow = false;
+  spareBytes: number = Infinity;
+  /** It gets no entries. */
+  isPaused = false;
   /** The highest feature level that it reported in this term. */
   maxLevel = 0;
   /** The highest level that it reported in a vote response while this node's log was empty; -1 = none. See `initialLevel`. */
@@ -125,6 +130,9 @@ export class Peer {
     this.heardMs = nowMs;
     this.sinceMs = -1;
     this.applyMs = 0;
+    this.isLow = false;
+    this.spareBytes = Infinity;
+    this.isPaused = false;
     this.maxLevel = 0;
     this.inflight.clear();
   }
@@ -222,6 +230,9 @@ export class Peer {
     copy.heardMs = this.heardMs;
     copy.sinceMs = this.sinceMs;
     copy.applyMs = this.applyMs;
+    copy.isLow = this.isLow;
+    copy.spareBytes = this.spareBytes;
+    copy.isPaused = this.isPaused;
     copy.maxLevel = this.maxLevel;
     copy.voteLevel = this.voteLevel;
     copy.wallOffsetMs = this.wallOffsetMs;

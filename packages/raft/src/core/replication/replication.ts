@@ -179,10 +179,11 @@ function probe(s: CoreState, peer: Peer): void {
   if (peer.isProbeSent) {
     return;
   }
-  const batches = peer.isProbeBare
+  const isBare = peer.isProbeBare || peer.isPaused;
+  const batches = isBare
     ? null
     : s.log.slice(peer.nextIndex, s.log.lastIndex, s.options.maxAppendBytes);
-  if (!peer.isProbeBare) {
+  if (!isBare) {
     chooseConnection(s, peer, batches ?? NONE);
   }
   if (peer.nextIndex >= s.firstReplayableIndex && sendAppend(s, peer, batches ?? NONE)) {
@@ -198,14 +199,15 @@ function needsSnapshot(s: CoreState, peer: Peer): void {
 }
 
 function replicate(s: CoreState, peer: Peer): void {
-  if (peer.nextIndex < s.firstReplayableIndex) {
+  // A snapshot replaces the log of a paused follower once all its entries are deleted, and so frees its disk.
+  if (peer.nextIndex < (peer.isPaused ? s.log.firstIndex : s.firstReplayableIndex)) {
     needsSnapshot(s, peer);
     return;
   }
   const { windowAppends, maxAppendBytes } = s.options;
   const sharedBytes = s.config.sendQueues?.bulkBytes(peer.id) ?? Infinity;
   const windowBytes = Math.min(s.options.windowBytes, sharedBytes);
-  const lastIndex = s.log.lastIndex;
+  const lastIndex = peer.isPaused ? 0 : s.log.lastIndex;
   const firstSent = peer.nextIndex;
   while (peer.nextIndex <= lastIndex && peer.inflight.count < windowAppends) {
     const room = windowBytes - peer.inflight.bytes;

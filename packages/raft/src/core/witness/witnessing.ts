@@ -280,10 +280,10 @@ function wouldWin(s: CoreState): boolean {
 function isUnneeded(s: CoreState): boolean {
   const { peers, scratch, options, log } = s;
   for (let i = 0; i < peers.length; i++) {
-    const { witness, heardMs, matchIndex } = peers[i] as Peer;
+    const { witness, heardMs, matchIndex, isPaused } = peers[i] as Peer;
     const isWell = s.nowMs - heardMs < options.electionTimeoutMinMs || s.nowMs === heardMs;
     const isClose = matchIndex > 0 && matchIndex + options.catchUpEntries >= log.lastIndex;
-    scratch[i] = witness === null && isWell && isClose ? 1 : 0;
+    scratch[i] = witness === null && isWell && isClose && !isPaused ? 1 : 0;
   }
   return reachedByQuorum(s, 1) === 1;
 }

@@ -1,7 +1,7 @@
 // Hot path: `decide`, per turn.
 import { STALLED_MS } from "../../core/election/succession.ts";
 import { InputKind } from "../../core/input.ts";
-import { DiskSpace, type HeartbeatReply, type NodeId } from "../../core/message.ts";
+import { DiskSpace, type Heartbeat, type HeartbeatReply, type NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
@@ -20,6 +20,8 @@ const FULL_LASTS_MS = 30_000;
 const NO_SNAPSHOT_LASTS_MS = 300_000;
 
 const CHECK_MS = 1000;
+/** A leader that is low on space accepts writes for this long, while it looks for a successor. */
+const HAND_OVER_MS = 3000;
 /**
  * A disk or a state machine is slow if its writes take SLOW_FACTOR times as long as another member's, and at least
  * SLOW_WRITE_MS each, for SLOW_LASTS_MS.
@@ -39,12 +41,19 @@ export interface DiskHandoverParts {
   readonly tasks: MachineTasks | null;
   readonly stateMachine: Pick<
     StateMachine,
-    "lacksSpace" | "spareBytes" | "outvotedIndex" | "blockedEntry"
+    | "lacksSpace"
+    | "spareBytes"
+    | "outvotedIndex"
+    | "blockedEntry"
+    | "pausesFullReplicas"
+    | "firstRetainedIndex"
   >;
   readonly logger: Logger;
   readonly nowMs: () => number;
   /** How long a callback typically waits for the event loop. */
   readonly loopDelayMs: () => number;
+  /** See `RunningCalls.hasStuckRetry`. */
+  readonly hasStuckRetry: () => boolean;
 }
 
 /** How to handle new writes. */
@@ -61,6 +70,7 @@ export type DiskDecision = (typeof DiskDecision)[keyof typeof DiskDecision];
 
 const WHY = {
   full: "the disk cannot keep up",
+  low: "the disk is nearly full",
   behind: "the disk cannot keep up",
   slow: "the disk cannot keep up",
   slowState: "the state machine is much slower than another member's",
@@ -90,8 +100,15 @@ export class DiskHandover {
   #nextCheckMs = 0;
   #leadsSinceMs = -1;
   #slowSinceMs = -1;
+  /** Since when this leader should have handed over for lack of space. */
+  #lowSinceMs = Infinity;
   /** Bytes of committed entries that are not durable here. */
   unsyncedBytes = 0;
+  /**
+   * The leader has deleted the entries before this index. A follower that lacks space deletes them too, because it does not get the
+   * entry that says so. Otherwise 0.
+   */
+  deletedBeforeIndex = 0;
   /** The error of the last write that failed for lack of space. */
   cause: Error | null = null;
 
@@ -119,22 +136,26 @@ export class DiskHandover {
     return (this.#parts.stateMachine.outvotedIndex ?? 0) > 0;
   }
 
-  /** A follower's disk is low on space. */
-  get isFollowerLow(): boolean {
-    return this.#peers.isLow(this.#parts.nowMs());
+  /** See `RaftGroup.lacksSpace`. A leader that can hand over accepts writes, which wait for the transfer. */
+  get lacksSpace(): boolean {
+    const { core, stateMachine, nowMs } = this.#parts;
+    return stateMachine.lacksSpace === true
+      ? !core.hasSpaceQuorum() || nowMs() - this.#lowSinceMs > HAND_OVER_MS
+      : this.#peers.isLow(nowMs()) && !core.hasSpaceQuorum();
   }
 
   /** The group must not quiesce, because the leader would not notice that a member has stalled or recovered. */
   get needsHeartbeats(): boolean {
-    const { core, tasks } = this.#parts;
-    return this.isFollowerLow || core.applyMs > 0 || tasks?.isBusy === true;
+    const { core, tasks, nowMs } = this.#parts;
+    const isLow = this.#peers.isLow(nowMs()) || this.#lowSinceMs !== Infinity;
+    return isLow || core.applyMs > 0 || tasks?.isBusy === true;
   }
 
   /** See `RaftGroup.spareBytes`. */
   get spareBytes(): number {
-    const { stateMachine, nowMs } = this.#parts;
+    const { core, stateMachine, nowMs } = this.#parts;
     const own = stateMachine.spareBytes ?? (stateMachine.lacksSpace === true ? 0 : Infinity);
-    return Math.min(own, this.#peers.spareBytes(nowMs()));
+    return Math.min(own, Math.max(this.#peers.spareBytes(nowMs()), core.quorumSpareBytes()));
   }
 
   /** Whether a follower would give leadership back because of its disk or state machine. */
@@ -157,7 +178,8 @@ export class DiskHandover {
     const isSlow = isHigh && (tasks?.isBlocking === true || measuredMs >= this.#leastSlowMs());
     const slowMs = isSlow ? measuredMs : 0;
     // Leaders of every version avoid a member whose state machine has stalled.
-    const ms = this.#isOutvoted() || this.#parts.stateMachine.blockedEntry ? STALLED_MS : slowMs;
+    const isBlocked = Boolean(this.#parts.stateMachine.blockedEntry) || this.#parts.hasStuckRetry();
+    const ms = this.#isOutvoted() || isBlocked ? STALLED_MS : slowMs;
     if (ms !== core.applyMs) {
       core.step({ kind: InputKind.applyLatency, ms }, nowMs, wallMs);
     }
@@ -183,6 +205,20 @@ export class DiskHandover {
     return { ...reply, diskSpace, diskWriteMs: this.#ownMs(), spareBytes, applyMs: core.applyMs };
   }
 
+  /** Tells followers which entries they may delete. */
+  withRetention(heartbeat: Heartbeat): Heartbeat {
+    const { stateMachine } = this.#parts;
+    return stateMachine.pausesFullReplicas === true
+      ? { ...heartbeat, retainedIndex: stateMachine.firstRetainedIndex?.() ?? 0 }
+      : heartbeat;
+  }
+
+  onHeartbeat({ term, retainedIndex = 0 }: Heartbeat): void {
+    const { core, stateMachine } = this.#parts;
+    const isWanted = retainedIndex > 0 && term >= core.term && stateMachine.lacksSpace === true;
+    this.deletedBeforeIndex = isWanted ? retainedIndex : 0;
+  }
+
   /** Records the disk status in a follower's heartbeat response. */
   onReply(reply: HeartbeatReply): void {
     this.#peers.note(reply, this.#parts.nowMs());
@@ -198,9 +234,11 @@ export class DiskHandover {
     const { core, writes, options } = this.#parts;
     if (core.role !== Role.leader) {
       this.#leadsSinceMs = -1;
+      this.#lowSinceMs = Infinity;
       this.#isTransferring = false;
       return DiskDecision.takes;
     }
+    this.deletedBeforeIndex = 0;
     // This includes a transfer requested by an administrator. Two targets would both campaign.
     if (core.transferTo !== 0) {
       return this.#decision;
@@ -219,6 +257,11 @@ export class DiskHandover {
     if (this.unsyncedBytes > options.maxUnsyncedBytes / (isTaking ? 1 : 2)) {
       return this.#transfer("behind", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.behind;
     }
+    const mustHandOver = this.#mustHandOver();
+    this.#lowSinceMs = mustHandOver ? Math.min(this.#lowSinceMs, nowMs) : Infinity;
+    if (mustHandOver && this.#transfer("low", nowMs, wallMs)) {
+      return DiskDecision.holds;
+    }
     if (nowMs >= this.#nextCheckMs) {
       this.#nextCheckMs = nowMs + CHECK_MS;
       if (this.#isOutvoted()) {
@@ -232,6 +275,16 @@ export class DiskHandover {
       }
     }
     return DiskDecision.takes;
+  }
+
+  /** The group could continue without this node, which is low on space. */
+  #mustHandOver(): boolean {
+    const { core, stateMachine } = this.#parts;
+    return (
+      stateMachine.pausesFullReplicas === true &&
+      stateMachine.lacksSpace === true &&
+      core.hasSpaceQuorum()
+    );
   }
 
   #checkLatency(nowMs: number, wallMs: number): void {
@@ -302,6 +355,8 @@ export class DiskHandover {
           this.#peers.idle(nowMs) ||
           this.#peers.untried(nowMs)
         );
+      case "low":
+        return this.#peers.withReserve(nowMs);
       case "full":
       case "snapshot":
       case "outvoted":

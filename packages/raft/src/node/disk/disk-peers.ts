@@ -7,6 +7,7 @@ import type { ResolvedGroupOptions } from "../group-options.ts";
 interface PeerDisk {
   readonly heardMs: number;
   readonly space: DiskSpace;
+  readonly isLow: boolean;
   /** 0 if unknown. */
   readonly writeMs: number;
   readonly spareBytes: number;
@@ -43,7 +44,7 @@ export class DiskPeers {
     const space = reported === DiskSpace.low ? DiskSpace.free : reported;
     const assumed = spare > 0 || isLow ? 0 : Infinity;
     const spareBytes = spare > 1 ? spare : assumed;
-    this.#disks.set(from, { heardMs: nowMs, space, writeMs: diskWriteMs ?? 0, spareBytes });
+    this.#disks.set(from, { heardMs: nowMs, space, isLow, writeMs: diskWriteMs ?? 0, spareBytes });
   }
 
   /** The lowest spare space that a follower recently reported, or Infinity. */
@@ -65,6 +66,11 @@ export class DiskPeers {
   /** Returns the most up-to-date voter that has space, or 0. */
   withSpace(nowMs: number): NodeId {
     return this.#first(nowMs, ({ space }) => space === DiskSpace.free);
+  }
+
+  /** Like `withSpace`, among the voters that are not low on space either. */
+  withReserve(nowMs: number): NodeId {
+    return this.#first(nowMs, ({ space, isLow }) => space === DiskSpace.free && !isLow);
   }
 
   /** Like `withSpace`, among the voters whose write latency is below `maxWriteMs`. */
@@ -114,13 +120,14 @@ export class DiskPeers {
     const freshMs = this.#freshMs();
     const { voters, nextVoters } = this.#core.configuration;
     const eligible = nextVoters.length > 0 ? nextVoters : voters;
+    const paused = this.#core.paused();
     const [best] = this.#core
       .progress()
       .toSorted((a, b) => b.matchIndex - a.matchIndex)
       .filter(({ id, state }) => {
         const disk = this.#disks.get(id);
         const isHeard = disk !== undefined && nowMs - disk.heardMs < freshMs;
-        const hasLog = state !== ProgressState.snapshot;
+        const hasLog = state !== ProgressState.snapshot && !paused.includes(id);
         return isHeard && hasLog && eligible.includes(id) && isFit(disk, id);
       });
     return best?.id ?? 0;

@@ -96,6 +96,9 @@ export class OutputExecutor {
     if (message.kind === MessageKind.heartbeatReply) {
       return this.#to.disk.withDiskStatus(message);
     }
+    if (message.kind === MessageKind.heartbeat) {
+      return this.#to.disk.withRetention(message);
+    }
     return this.isAwaited && message.kind === MessageKind.appendReply
       ? { ...message, isCommitAwaited: true }
       : message;

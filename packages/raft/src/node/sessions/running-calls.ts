@@ -6,8 +6,8 @@ import type { SessionTable } from "./session-table.ts";
 
 /** Other writes wait this long for a retry's own write. The retry may be waiting for them, so they are then rejected. */
 const RETRY_HOLD_MS = 1000;
-/** After this time, a retry that neither writes nor responds no longer stops the group's writes. */
-const RETRY_LIMIT_MS = 10_000;
+/** After this time, the node gives up leadership. The retry can then write nothing, and the group continues. */
+const RETRY_STUCK_MS = 10_000;
 const MIN_SWEEP_SIZE = 256;
 
 /** What the leader does with its pending writes. */
@@ -86,10 +86,7 @@ export class RunningCalls {
         }
         if (this.#isRetry(call)) {
           call.heldSinceMs ??= nowMs;
-          const heldMs = nowMs - call.heldSinceMs;
-          if (heldMs >= RETRY_LIMIT_MS) {
-            this.#open.delete(call);
-          } else if (heldMs >= RETRY_HOLD_MS) {
+          if (nowMs - call.heldSinceMs >= RETRY_HOLD_MS) {
             call.isUnsafe = true;
             decision = "reject";
           } else if (decision === "propose") {
@@ -99,6 +96,16 @@ export class RunningCalls {
       }
     }
     return decision;
+  }
+
+  /** Whether a retry that neither writes nor responds keeps this node from accepting writes. */
+  hasStuckRetry(nowMs: number): boolean {
+    for (const { heldSinceMs, isWithoutEntry } of this.#open) {
+      if (isWithoutEntry && heldSinceMs !== null && nowMs - heldSinceMs >= RETRY_STUCK_MS) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Call it after the decision "propose". Returns the calls whose marks must precede the pending writes. */

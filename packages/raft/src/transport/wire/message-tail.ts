@@ -20,7 +20,7 @@ import { HEADER_BYTES } from "./message-header.ts";
  * append reply:          32  8  1 = a reader on the sender is waiting for commits
  * vote replies:          16  8  highest feature level that the sender supports
  * append:                24  8  term of the entry at the commit index
- * heartbeat:             32  8  term of the entry at the commit index
+ * heartbeat:             32  8  term of the entry at the commit index    40  8  first retained index
  * heartbeat reply:       64  8  spare disk space    72  8  latency of a slow state machine
  * ```
  *
@@ -35,7 +35,7 @@ export const TAIL_BYTES: Record<MessageKind, number> = {
   [MessageKind.voteReply]: 24,
   [MessageKind.append]: 32,
   [MessageKind.appendReply]: 40,
-  [MessageKind.heartbeat]: 40,
+  [MessageKind.heartbeat]: 48,
   [MessageKind.heartbeatReply]: 80,
   [MessageKind.snapshotChunk]: 16,
   [MessageKind.snapshotReply]: 8,
@@ -97,6 +97,7 @@ export function writeTail(message: Message, incarnation: number): void {
       fields.double(message.isLeaseless === true ? 1 : 0);
       fields.double(incarnation);
       fields.double(message.commitTerm ?? 0);
+      fields.double(message.retainedIndex ?? 0);
       return;
     case MessageKind.heartbeatReply:
       fields.double(message.wallMs ?? 0);
