@@ -99,10 +99,15 @@ export type MqFault =
    */
   | { readonly code: "DT_MQ_QUEUE_UNKNOWN"; readonly topic: string; readonly queue: string }
   /**
-   * An awaited or discarded job has failed for good, or the awaited result is too large.
-   * Remedy: Read `fault.reason`.
+   * The job has failed for good.
+   * Remedy: Read `fault.reason`, and call `retry` when the cause is fixed.
    */
   | { readonly code: "DT_MQ_JOB_FAILED"; readonly reason: string }
+  /**
+   * The awaited job has completed, but its result is too large or is not JSON, so it was not stored.
+   * Remedy: Do not send the job again. Read `fault.reason`, and change what the handler returns.
+   */
+  | { readonly code: "DT_MQ_RESULT_INVALID"; readonly reason: string }
   /**
    * The awaited job was canceled, removed, replaced or lost in a restore or recovery, was sent without `keepResult`, or its result has expired.
    * A job that was sent just before the loss may have survived, and can still run.
@@ -189,6 +194,8 @@ function describe(fault: MqFault): string {
       return `topic ${JSON.stringify(fault.topic)} has no work queue ${JSON.stringify(fault.queue)}`;
     case "DT_MQ_JOB_GONE":
       return "the job has no result: it was removed or replaced, it was canceled, it was sent without keepResult, its result has expired, or it was sent just before a recovery and may still run";
+    case "DT_MQ_RESULT_INVALID":
+      return `the job has completed, but its result was not stored: ${fault.reason}`;
     case "DT_MQ_CLOSED":
       return "the producer, consumer or worker is closed";
     case "DT_MQ_BAD_REPLY":

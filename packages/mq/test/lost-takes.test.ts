@@ -98,13 +98,13 @@ test.each([
     maxStalls,
     leaseMs: HOUR_MS,
     onError: (error) => events.push(error),
-    onDiscard: ({ code }: MqError, { id }: FailedJob) => events.push(`${code} of ${id}`),
+    onFailed: ({ code }: MqError, { id }: FailedJob) => events.push(`${code} of ${id}`),
   });
   void worker.run((_, { tries }) => events.push(`attempt ${tries}`));
   await until("an outcome", () => (pass(500), events.length > 0));
   await worker.close();
   expect(events).toEqual([outcome]);
-  expect(await kit.queue.get("a")).toBeNull();
+  expect((await kit.queue.get("a"))?.state).toBe(outcome === "attempt 1" ? undefined : "failed");
 });
 
 test("with maxStalls, a handler that is aborted in an outage uses no attempt", async () => {
@@ -121,7 +121,7 @@ test("with maxStalls, a handler that is aborted in an outage uses no attempt", a
   expect(attempts).toEqual([1, 1]);
 });
 
-test("by default, a discarded job causes a warning unless onError has received its error", async () => {
+test("by default, a failed job causes a warning unless onError has received its error", async () => {
   const { queue } = await startQueue();
   const warn = vi.spyOn(process, "emitWarning");
   onTestFinished(() => warn.mockRestore());
@@ -138,9 +138,9 @@ test("by default, a discarded job causes a warning unless onError has received i
   });
   expect(onError).toHaveBeenCalledOnce();
   expect(
-    warn.mock.calls.map(([text]) => String(text)).filter((text) => text.includes("discarded")),
+    warn.mock.calls.map(([text]) => String(text)).filter((text) => text.includes("for good")),
   ).toEqual([
-    'job orders/0/1 was discarded from queue "mail": DT_MQ_JOB_FAILED: the handler requested a retry',
+    'job orders/0/1 has failed for good in queue "mail": DT_MQ_JOB_FAILED: the handler requested a retry',
   ]);
 });
 
@@ -165,10 +165,10 @@ test("a channel that encodes a request again loses no take", async () => {
   expect(offsets).toEqual([0, 1]);
 });
 
-test("a job stays in the queue if an async onDiscard rejects", async () => {
+test("a job stays in the queue if an async onFailed rejects", async () => {
   const { queue } = await startQueue();
   await queue.send("job", { id: "a", maxTries: 1 });
-  const worker = queue.worker({ onDiscard: () => Promise.reject(new Error("not recorded")) });
+  const worker = queue.worker({ onFailed: () => Promise.reject(new Error("not recorded")) });
   await expect(worker.run((_, job) => job.retryIn(0))).rejects.toThrow("not recorded");
   expect(await queue.get("a")).not.toBeNull();
 });

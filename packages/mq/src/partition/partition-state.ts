@@ -172,7 +172,7 @@ export class PartitionState implements StateMachine<number> {
   backupCounts(): { messages: number; pendingJobs: { queue: string; jobs: number }[] } {
     const pendingJobs = this.queueSummaries().map(({ queue, left, open }) => ({
       queue,
-      jobs: left + open,
+      jobs: left + open + (this.queues.all.get(queue)?.control?.failed.size ?? 0),
     }));
     return { messages: this.messageCount, pendingJobs };
   }
@@ -252,7 +252,7 @@ export class PartitionState implements StateMachine<number> {
       case EntryKind.work:
         return Number(
           this.compacted.endOffset === 0 &&
-            this.queues.change(decodeWorkChange(buf, start, end), this.startOffset),
+            this.queues.change(decodeWorkChange(buf, start, end), this.startOffset, index),
         );
       case EntryKind.deleteQueue:
         return Number(this.queues.delete(buf.toString("utf8", start, end)));

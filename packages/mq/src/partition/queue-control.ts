@@ -1,10 +1,11 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import { DEFAULT_SETTINGS, type StoredSettings } from "../command/queue.ts";
+import { FailedJobs, type Failure } from "./failed-jobs.ts";
 import { JobNotes, type JobNote } from "./job-notes.ts";
 import { OffsetSet, readWords, writeWords, type OffsetWords } from "./offset-set.ts";
 
 /** Their positions are stored. */
-const NOTE_KINDS = [
+const KEPT_KINDS = [
   "error",
   "progress",
   "result",
@@ -12,13 +13,22 @@ const NOTE_KINDS = [
   "next",
   "cancel",
   "finished",
+  "retried",
 ] as const;
-/** The number of kinds at feature level 3. The others require feature level 4, and store no floor. */
+/**
+ * `retried` and the later kinds require `FAILED_JOBS_LEVEL`. A `failed` note has the `FailureDetails` of a job, or no text if the
+ * job is no longer failed. It stays in the log, and a snapshot has one `failedBlock` note for each block of `FailedJobs` instead.
+ */
+const NOTE_KINDS = [...KEPT_KINDS, "failed", "failedBlock"] as const;
+/** The number of kinds at feature level 3. The others store no floor. */
 const FIRST_KINDS = 4;
 export type NoteKind = (typeof NOTE_KINDS)[number];
+type KeptKind = (typeof KEPT_KINDS)[number];
 
 /** How long a sender can ask whether its job was a duplicate. */
 const DUPLICATE_MS = 600_000;
+/** How long a worker may still name a lease that it had before the job failed. */
+const RETRIED_MS = 24 * 3_600_000;
 
 /** The current period of a rate limit. */
 export interface RateWindow {
@@ -47,13 +57,14 @@ export interface ControlChange {
   readonly floors: readonly number[];
 }
 
-/** The settings of a queue, its waiting jobs if it is indexed, and its notes about jobs. The limits are part of the feature level. */
+/** The settings of a queue, its waiting jobs if it is indexed, its failed jobs, and its notes about jobs. The limits are part of the feature level. */
 export class QueueControl {
   settings: StoredSettings = DEFAULT_SETTINGS;
   window: RateWindow = NO_WINDOW;
   /** The due jobs before `nextOffset` that were never delivered. Only an indexed queue has any. */
   readonly waiting: OffsetSet = new OffsetSet();
-  readonly notes: Readonly<Record<NoteKind, JobNotes>> = {
+  readonly failed: FailedJobs = new FailedJobs();
+  readonly notes: Readonly<Record<KeptKind, JobNotes>> = {
     /** The last error of an unfinished job. */
     error: new JobNotes(8 << 20),
     /** The last progress of an unfinished job, as JSON. */
@@ -68,17 +79,31 @@ export class QueueControl {
     cancel: new JobNotes(8 << 20),
     /** The `[state, tries, error]` of a finished job, as JSON. */
     finished: new JobNotes(16 << 20, true),
+    /** For a failed job that was retried: its number of deliveries until then, so that its next leases differ from those. */
+    retried: new JobNotes(4 << 20),
   };
 
-  apply(change: ControlChange, startOffset: number): void {
+  /** `index` is that of the change's log entry. */
+  apply(change: ControlChange, startOffset: number, index: number): void {
     const { nowMs, settings, window, waiting, notes, floors } = change;
     this.settings = settings ?? this.settings;
     this.window = window;
     this.waiting.assign(waiting, startOffset);
+    let failures: Map<number, Failure | null> | undefined;
     for (const { kind, offset, timeMs, text } of notes) {
-      this.notes[kind].set(offset, { timeMs, text });
+      if (kind === "failed") {
+        const isFailed = text !== "" && offset >= startOffset;
+        (failures ??= new Map()).set(offset, isFailed ? { offset, timeMs, index } : null);
+      } else if (kind === "failedBlock") {
+        this.failed.restore(offset, text);
+      } else {
+        this.notes[kind].set(offset, { timeMs, text });
+      }
     }
-    floors.forEach((floor, at) => (this.notes[NOTE_KINDS[at] as NoteKind].floor = floor));
+    if (failures !== undefined) {
+      this.failed.assign(failures);
+    }
+    floors.forEach((floor, at) => (this.notes[KEPT_KINDS[at] as KeptKind].floor = floor));
     this.notes.error.evict(0);
     this.notes.progress.evict(0);
     this.notes.next.evict(0);
@@ -86,6 +111,7 @@ export class QueueControl {
     this.notes.result.evict(nowMs - resultRetentionOf(this.settings));
     this.notes.finished.evict(nowMs - (this.settings.keepFinishedMs ?? -1));
     this.notes.duplicate.evict(nowMs - DUPLICATE_MS);
+    this.notes.retried.evict(nowMs - RETRIED_MS);
   }
 
   /** Call when an open job is finished or trimmed. */
@@ -98,10 +124,13 @@ export class QueueControl {
 
   /** The change that creates this state. */
   toChange(): ControlChange {
-    const notes = NOTE_KINDS.flatMap((kind) =>
+    const notes: NoteChange[] = KEPT_KINDS.flatMap((kind) =>
       Array.from(this.notes[kind].all, ([offset, note]) => ({ kind, offset, ...note })),
     );
-    const floors = NOTE_KINDS.slice(0, FIRST_KINDS).map((kind) => this.notes[kind].floor);
+    for (const [offset, { text }] of this.failed.blocks) {
+      notes.push({ kind: "failedBlock", offset, timeMs: 0, text });
+    }
+    const floors = KEPT_KINDS.slice(0, FIRST_KINDS).map((kind) => this.notes[kind].floor);
     const { settings, window } = this;
     return { nowMs: 0, settings, window, waiting: this.waiting.words, notes, floors };
   }

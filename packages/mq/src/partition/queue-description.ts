@@ -46,12 +46,14 @@ export function describeQueues(state: QueuePartition, nowMs: number): QueueDescr
       oldestMs = Math.min(oldestMs, dueMs);
     }
     const isHolding = !isAbandoned(queue, state.startOffset) || name === PLACEHOLDER_QUEUE;
-    const firstHeld = Math.max(firstUnfinished(queue), state.startOffset);
+    const firstFailed = queue.control?.failed.firstSince(0) ?? Infinity;
+    const firstHeld = Math.max(Math.min(firstUnfinished(queue), firstFailed), state.startOffset);
     return {
       ...summary,
       delayed: summary.open - running - retrying,
       running,
       retrying,
+      failed: queue.control?.failed.size ?? 0,
       oldestDueAgeMs: Math.max(0, nowMs - oldestMs),
       retries: queue.retries,
       deadLetters: queue.deadLetters,
@@ -66,6 +68,7 @@ const NOTHING: Omit<QueueDescription, "queue"> = {
   delayed: 0,
   running: 0,
   retrying: 0,
+  failed: 0,
   oldestDueAgeMs: 0,
   retries: 0,
   deadLetters: 0,

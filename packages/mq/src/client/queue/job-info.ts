@@ -7,8 +7,8 @@ import type { ReceivedMessage } from "../consumer/received-message.ts";
 import type { DeadLetter } from "../worker/dead-letter.ts";
 
 /**
- * A job is `waiting` from its due time until a worker takes it, and `dead` while it is in the dead-letter topic. A queue
- * with `keepFinishedMs` also has jobs that are `completed`, `failed` or `canceled`. A dead job is `failed` too.
+ * A job is `waiting` from its due time until a worker takes it. After its last attempt it is `failed`, or `dead` while it is in a
+ * dead-letter topic. A queue with `keepFinishedMs` also has `completed` and `canceled` jobs, and lists a dead job as `failed` too.
  */
 export type JobState = JobStatus["state"] | "dead" | FinishedState;
 
@@ -46,7 +46,7 @@ export interface JobInfo extends JobRef {
   readonly result?: unknown;
   /**
    * How long the last attempt of a completed or failed job took, from its delivery to a worker until its outcome.
-   * It is missing if the partition's leader changed in between.
+   * It is missing without `keepFinishedMs`, and if the partition's leader changed in between.
    */
   readonly durationMs?: number;
 }

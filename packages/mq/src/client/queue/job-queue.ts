@@ -183,7 +183,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /**
    * Returns a page of the jobs in a state. It is no snapshot: jobs change their state while it is read.
-   * Finished jobs need the setting `keepFinishedMs`.
+   * Completed and canceled jobs need the setting `keepFinishedMs`.
    */
   async list(state: JobState, options: ListJobsOptions = {}): Promise<JobPage<Info>> {
     checker.check({ state }, { state: is.oneOf(...ANY_JOB_STATES) });
@@ -221,7 +221,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   /**
-   * Returns a job in any state, or null. A finished job needs the setting `keepFinishedMs`. An id names the oldest
+   * Returns a job in any state, or null. A completed or canceled job needs the setting `keepFinishedMs`. An id names the oldest
    * unfinished job that has it, or else the one that finished last.
    */
   async get(job: JobRef | string): Promise<Info | null> {
@@ -234,7 +234,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /**
    * Waits until a job that was sent with `keepResult` has finished, and resolves with what its handler has returned.
-   * Rejects with DT_MQ_JOB_FAILED or DT_MQ_JOB_GONE. It keeps waiting while the cluster is unavailable.
+   * Rejects with DT_MQ_JOB_FAILED, DT_MQ_JOB_GONE or DT_MQ_RESULT_INVALID. It keeps waiting while the cluster is unavailable.
    */
   async result(job: JobRef, options: ResultOptions = {}): Promise<Result> {
     checker.check({ job }, REF);
@@ -283,14 +283,21 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   /**
-   * Sends a dead job, or the dead letter of a failed one, back to the queue with a new position. For an unfinished job, it is `runNow`.
-   * Resolves with false for a dead debounced job if the topic has a later version of it.
+   * Makes a failed job wait again at its position, with all of its attempts. A dead job returns with a new position. For an
+   * unfinished job, it is `runNow`. Resolves with false for a failed unique job while an unfinished job has its id, and for a
+   * debounced job if the topic has a later version of it.
    */
   async retry(job: JobRef | string): Promise<boolean> {
     const ref = await this.#refOf(job);
-    const hasFailed = ref !== null && "state" in ref && ref.state === "failed";
-    if (ref !== null && ref.deadLetter === undefined && !hasFailed) {
-      return this.runNow(ref);
+    const kept = ref ?? (await this.#history.find(job));
+    if (kept !== null && kept.deadLetter === undefined) {
+      if (await this.#changeJob("runNow", kept, true)) {
+        return true;
+      }
+      // The history also calls a dead job failed.
+      if (ref !== null && !("state" in ref && ref.state === "failed")) {
+        return false;
+      }
     }
     const topic = await this.#findDeadLetterTopic();
     if (topic === null || (ref !== null && (await this.#isLost(ref, topic)))) {
@@ -304,7 +311,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   /**
-   * Like `remove`, but also for a running job. Its `job.signal` aborts in the process of its worker, and it is not retried. It stays
+   * Removes an unfinished job, even a running one. Its `job.signal` aborts in the process of its worker, and it is not retried. It stays
    * `running` until its handler has ended. Resolves with false if the job is finished, or its dead letter is being written.
    */
   async cancel(job: JobRef | string): Promise<boolean> {
@@ -320,7 +327,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     });
   }
 
-  /** Removes a job and frees its id. Resolves with false if the job is running or finished. The message stays in the topic. */
+  /** Removes a job and frees its id. Resolves with false if the job is running, completed or canceled. The message stays in the topic. */
   async remove(job: JobRef | string): Promise<boolean> {
     if (typeof job === "string") {
       await this.#checkName(MqCommand.changeJobs);
@@ -349,9 +356,9 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
    * After a failure, call it again. By default, it removes the waiting jobs.
    */
   async drain(
-    states: readonly ("waiting" | "delayed" | "retrying")[] = ["waiting"],
+    states: readonly ("waiting" | "delayed" | "retrying" | "failed")[] = ["waiting"],
   ): Promise<number> {
-    checker.check({ states }, { states: is.arrayOf(is.oneOf("waiting", "delayed", "retrying")) });
+    checker.check({ states }, { states: is.arrayOf(is.oneOf("waiting", "delayed", "retrying", "failed")) });
     let count = 0;
     try {
       for (const groupId of await this.#checkName(MqCommand.manageQueue)) {
@@ -395,14 +402,14 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     await this.#calls.configure(groupIds, change);
   }
 
-  async #changeJob(op: "runNow" | "remove", job: JobRef | null): Promise<boolean> {
+  async #changeJob(op: "runNow" | "remove", job: JobRef | null, isRetry?: true): Promise<boolean> {
     await this.#checkName(MqCommand.changeJobs);
     if (job === null || job.deadLetter !== undefined) {
       return false;
     }
     const groupIds = [await this.#calls.groupOf(job.partition)];
     return changeAll(MqCommand.changeJobs, groupIds, async (id, options) => {
-      const { count } = await this.#calls.call(id, op, positionOf(job), options);
+      const { count } = await this.#calls.call(id, op, { ...positionOf(job), isRetry }, options);
       return count;
     });
   }
@@ -542,9 +549,9 @@ function valueOf(result: string | null): unknown {
   if (result === null) {
     throw new MqError({ code: "DT_MQ_JOB_GONE" });
   }
-  const { value, error } = (parseNote(result) ?? {}) as { value?: unknown; error?: string };
+  const { value, error, isCompleted } = (parseNote(result) ?? {}) as { value?: unknown; error?: string; isCompleted?: true };
   if (error !== undefined) {
-    throw new MqError({ code: "DT_MQ_JOB_FAILED", reason: error });
+    throw new MqError({ code: isCompleted === true ? "DT_MQ_RESULT_INVALID" : "DT_MQ_JOB_FAILED", reason: error });
   }
   return value;
 }

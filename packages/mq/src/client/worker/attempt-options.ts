@@ -8,7 +8,7 @@ export const MAX_TIMER_MS = 0x7fff_ffff;
 
 /** The options of one job that replace those of its worker. The header is `dt-attempts`. */
 export interface AttemptOptions {
-  /** The number of attempts. The job then moves to the worker's `deadLetterTopic`, or is discarded if there is none. */
+  /** The number of attempts. The job then stays in its queue as `failed`, or moves to the worker's `deadLetterTopic`. */
   readonly maxTries?: number | undefined;
   /** The delay before the first retry. It doubles with each attempt. */
   readonly retryMs?: number | undefined;

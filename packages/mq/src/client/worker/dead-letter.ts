@@ -170,6 +170,6 @@ export class DeadLetterSender {
   }
 }
 
-function isTooLarge(error: unknown): boolean {
+export function isTooLarge(error: unknown): boolean {
   return error instanceof MqError && error.code === "DT_MQ_BATCH_TOO_LARGE";
 }

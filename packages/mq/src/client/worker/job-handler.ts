@@ -5,7 +5,7 @@ import { MqError } from "../../errors.ts";
 import type { Attempt } from "./attempt.ts";
 import { attemptOptionsOf, type AttemptOptions } from "./attempt-options.ts";
 import { reasonOf } from "./failure-reason.ts";
-import { stackOf, type DeadLetterSender } from "./dead-letter.ts";
+import { isTooLarge, stackOf, type DeadLetterSender } from "./dead-letter.ts";
 import { toJson, UnrecoverableError, type Job } from "./job.ts";
 import type { OutageRetry } from "../outage.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
@@ -17,6 +17,10 @@ export type WorkHandler = (message: ReceivedMessage, job: Job) => Promise<void> 
 /** A `WorkHandler` that may return the job's result. */
 export type ResultHandler = (message: ReceivedMessage, job: Job) => unknown;
 
+/** With the default delays, these attempts take about a week. */
+const DEFAULT_TRIES = 180;
+const DEFAULT_DEAD_LETTER_TRIES = 5;
+const DEFAULT_STALLS = 4;
 const MAX_RESULT_BYTES = 64 << 10;
 const MAX_ERROR_LENGTH = 1000;
 const KEEP_RESULT = Buffer.from(JobHeader.keepResult);
@@ -24,7 +28,7 @@ const KEEP_RESULT = Buffer.from(JobHeader.keepResult);
 /** The attempt whose handler is the caller. */
 export const handling: AsyncLocalStorage<Attempt> = new AsyncLocalStorage();
 
-/** Calls the application's handler and decides whether to complete, retry or dead-letter the message. */
+/** Calls the application's handler and decides whether to complete, retry or fail the job. */
 export class JobHandler {
   readonly #handle: ResultHandler;
   readonly #options: ResolvedWorkerOptions;
@@ -43,20 +47,32 @@ export class JobHandler {
     this.#retry = retry;
   }
 
-  /** Resolves with the delay before the next attempt, or null if the job is complete. */
+  /** Resolves with the delay before the next attempt, or null if the job is complete or has failed for good. */
   async handle(attempt: Attempt, message: ReceivedMessage): Promise<number | null> {
     const { job } = attempt;
-    const { deadLetterTopic, maxStalls } = this.#options;
+    const { deadLetterTopic } = this.#options;
     const own = attemptOptionsOf(message);
     const { timeoutMs = this.#options.timeoutMs } = own;
-    // Without a dead-letter topic, giving up would lose the job, so only its sender may ask for that.
-    const defaultTries = deadLetterTopic === null ? Infinity : this.#options.maxTries;
-    const maxTries = own.maxTries ?? defaultTries;
+    const defaultTries = deadLetterTopic === null ? DEFAULT_TRIES : DEFAULT_DEAD_LETTER_TRIES;
+    let maxTries = own.maxTries ?? this.#options.maxTries ?? defaultTries;
+    let maxStalls = this.#options.maxStalls ?? (maxTries === 1 ? 0 : DEFAULT_STALLS);
+    attempt.message = message;
+    const mayEnd = attempt.expiries > maxStalls || (job.tries >= maxTries && own.maxTries === undefined);
+    if (mayEnd && deadLetterTopic === null && !attempt.part.keepsFailed) {
+      if (!(await this.#askPartition(attempt, message)) || attempt.isLost || attempt.isReleased) {
+        attempt.isPostponed = true;
+        return 0;
+      }
+      if (!attempt.part.keepsFailed) {
+        // Giving up would lose the job, so only its sender may ask for that.
+        maxTries = own.maxTries ?? Infinity;
+        maxStalls = maxTries === Infinity ? Infinity : (this.#options.maxStalls ?? maxTries - 1);
+      }
+    }
     let reason: string;
     let failure: unknown;
-    const exceedsStalls = maxTries < Infinity && attempt.expiries > (maxStalls ?? Infinity);
+    const exceedsStalls = attempt.expiries > maxStalls;
     let isFinal = job.tries >= maxTries || exceedsStalls;
-    attempt.message = message;
     if (job.tries > maxTries || exceedsStalls) {
       // Earlier workers died while they held the job, or allowed more attempts.
       reason = await this.#lastReason(attempt, message);
@@ -90,7 +106,7 @@ export class JobHandler {
         failure = error;
         reason = reasonOf(error);
         isFinal ||= error instanceof UnrecoverableError;
-        if (maxStalls !== null && attempt.isLost) {
+        if (attempt.isLost) {
           attempt.isStalled = true;
           return 0;
         }
@@ -102,24 +118,14 @@ export class JobHandler {
       if (message.hasHeader(KEEP_RESULT)) {
         attempt.result = JSON.stringify({ error: attempt.error });
       }
-      if (deadLetterTopic === null) {
+      if (
+        deadLetterTopic === null ||
+        (await this.#forward(deadLetterTopic, attempt, message, reason, failure))
+      ) {
         const cause = failure === undefined ? {} : { cause: failure };
         const error = new MqError({ code: "DT_MQ_JOB_FAILED", reason: attempt.error }, cause);
-        await this.#options.onDiscard(error, failedJobOf(attempt, message));
+        await this.#options.onFailed(error, failedJobOf(attempt, message));
         return null;
-      }
-      try {
-        const stored = await this.#retry.run(async () =>
-          (await attempt.reportFinal())
-            ? this.#deadLetters.send(deadLetterTopic, attempt, message, reason, stackOf(failure))
-            : null,
-        );
-        if (stored !== null) {
-          attempt.isDead = true;
-          return null;
-        }
-      } catch (error) {
-        this.#options.onFailure(error, attempt, message);
       }
     }
     return job.pauseMs ?? (attempt.isReleased ? 0 : this.pauseAfter(job.tries, own));
@@ -131,6 +137,36 @@ export class JobHandler {
     const maxRetryMs = own.maxRetryMs ?? Math.max(this.#options.maxRetryMs, own.retryMs ?? 0);
     // At most 32 doublings, so that a `retryMs` of 0 is never multiplied by Infinity.
     return backoffMs(Math.min(tries, 33), retryMs, maxRetryMs);
+  }
+
+  /** Writes a dead letter. Resolves with whether the job has ended. One that is too large stays in its queue as failed. */
+  async #forward(
+    topic: string,
+    attempt: Attempt,
+    message: ReceivedMessage,
+    reason: string,
+    failure: unknown,
+  ): Promise<boolean> {
+    try {
+      const stored = await this.#retry.run(async () =>
+        (await attempt.reportFinal())
+          ? this.#deadLetters.send(topic, attempt, message, reason, stackOf(failure))
+          : null,
+      );
+      attempt.isDead = stored !== null;
+      return attempt.isDead;
+    } catch (error) {
+      this.#options.onFailure(error, attempt, message);
+      return isTooLarge(error) && (await this.#askPartition(attempt, message)) && attempt.part.keepsFailed;
+    }
+  }
+
+  /** Updates `keepsFailed` of the job's partition. Resolves with false if the worker was closed during an outage. */
+  async #askPartition(attempt: Attempt, message: ReceivedMessage): Promise<boolean> {
+    const asked = await this.#retry
+      .run(() => attempt.part.probe())
+      .catch((error: unknown) => this.#options.onFailure(error, attempt, message));
+    return asked !== null;
   }
 
   async #lastReason(attempt: Attempt, message: ReceivedMessage): Promise<string> {
@@ -147,7 +183,7 @@ function encodeResult(value: unknown): string {
     const json = toJson("result", value, MAX_RESULT_BYTES);
     return json === undefined ? "{}" : `{"value":${json}}`;
   } catch (error) {
-    return JSON.stringify({ error: shorten(messageOf(error)) });
+    return JSON.stringify({ error: shorten(messageOf(error)), isCompleted: true });
   }
 }
 

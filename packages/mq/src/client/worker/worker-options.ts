@@ -47,23 +47,24 @@ export interface WorkerOptions {
   readonly retryMs?: number;
   /** The longest delay before a retry. Default one hour. */
   readonly maxRetryMs?: number;
-  /** The number of attempts before a message goes to `deadLetterTopic`. Without that topic, it only causes a warning. Default 5. */
-  readonly maxTries?: number;
   /**
-   * How often a job is redelivered after its lease has expired, as when its worker dies. These deliveries use no attempt, so
-   * even a job with `maxTries: 1` can start again. One more expired lease fails the job, unless it is retried indefinitely.
-   * With 4 or more, a job that crashes its workers does not fail the jobs beside it. Set it on all workers of a queue.
-   * Default: none, so each expired lease uses an attempt.
+   * The number of attempts after which a job has failed for good, unless it was sent with its own `maxTries`. Default: 180, which
+   * take about a week with the default delays, or 5 with `deadLetterTopic`.
+   */
+  readonly maxTries?: number | undefined;
+  /**
+   * How often a job is redelivered after its lease has expired, as when its worker dies or the cluster is unavailable. These
+   * deliveries use no attempt. One more expired lease fails the job. With 4 or more, a job that crashes its workers does not fail
+   * the jobs beside it. Default: 4, or 0 for a job with one attempt, so that it never starts twice.
    */
   readonly maxStalls?: number | undefined;
   /**
-   * The topic that receives messages after `maxTries` attempts. Default: none, so jobs are retried
-   * indefinitely.
+   * The topic to which a job moves when it has failed for good. Default: none, so the job stays in its queue as `failed`.
    *
    * It must exist, and must not be one of the worker's topics.
    *
    * A dead letter that exceeds the topic's `maxBatchBytes` is sent compressed. If it is still too large,
-   * the worker passes DT_MQ_BATCH_TOO_LARGE to `onError`, and the job stays in its queue.
+   * the worker passes DT_MQ_BATCH_TOO_LARGE to `onError`, and the job stays in its queue as `failed`.
    *
    * Each queue in which the job fails writes its own dead letter. If a worker crashes at that moment, the dead letter
    * may be stored twice with the same `dead-letter-id`; work queues skip the second copy.
@@ -78,11 +79,11 @@ export interface WorkerOptions {
    */
   readonly onError?: (error: unknown, job?: FailedJob) => void;
   /**
-   * Called with DT_MQ_JOB_FAILED before a job that has failed for good is discarded, because there is no `deadLetterTopic`.
-   * The `cause` is the handler's error, if it threw one. A promise is awaited. An error here ends the worker, and the job stays in the queue.
+   * Called with DT_MQ_JOB_FAILED when a job has failed for good, before its queue records that. The `cause` is the handler's
+   * error, if it threw one. A promise is awaited. An error here ends the worker, and the job is delivered again.
    * Default: a process warning, unless `onError` has received the cause.
    */
-  readonly onDiscard?: (error: MqError, job: FailedJob) => unknown;
+  readonly onFailed?: (error: MqError, job: FailedJob) => unknown;
   /**
    * Called with DT_MQ_CODEC for each job in a stored batch that cannot be read. If it returns, the job counts as complete.
    * Default: none, so the error goes to `onError` and the job is retried.
@@ -91,8 +92,10 @@ export interface WorkerOptions {
 }
 
 export type ResolvedWorkerOptions = Required<
-  Omit<WorkerOptions, "deadLetterTopic" | "onUnreadable" | "timeoutMs" | "maxStalls">
+  Omit<WorkerOptions, "deadLetterTopic" | "onUnreadable" | "timeoutMs" | "maxTries" | "maxStalls">
 > & {
+  /** Null if the default applies. */
+  readonly maxTries: number | null;
   readonly maxStalls: number | null;
   readonly timeoutMs: number | null;
   readonly onUnreadable: ((error: UnreadableError) => void) | null;
@@ -110,9 +113,9 @@ const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage" | "onFailure"> = {
   onUnreadable: null,
   retryMs: 1000,
   maxRetryMs: 3_600_000,
-  maxTries: 5,
+  maxTries: null,
   maxStalls: null,
-  onDiscard: warnOfDiscard,
+  onFailed: warnOfFailedJob,
   deadLetterTopic: null,
   onError: (error) => process.emitWarning(String(error), "MqWarning"),
 };
@@ -122,14 +125,14 @@ const RULES = {
   timeoutMs: is.nullable(is.integer(1, MAX_TIMER_MS)),
   retryMs: is.integer(0, MAX_PAUSE_MS),
   maxRetryMs: is.integer(0, MAX_PAUSE_MS),
-  maxTries: is.integer(1, 1_000_000),
+  maxTries: is.nullable(is.integer(1, 1_000_000)),
   maxStalls: is.nullable(is.integer(0, 1_000_000)),
   tags: is.matching(
     `up to ${MAX_TAGS} strings of up to 249 characters`,
     (tags: unknown[]) => is.arrayOf(SHORT_STRING)(tags, "", []) && tags.length <= MAX_TAGS,
   ),
   onError: is.func,
-  onDiscard: is.func,
+  onFailed: is.func,
   onUnreadable: is.nullable(is.func),
 };
 
@@ -141,10 +144,9 @@ const REMEDIES = {
   maxStalledCount: "use maxStalls",
   backoff: "use retryMs and maxRetryMs",
   removeOnComplete: "use queue.configure({ keepFinishedMs })",
-  removeOnFail: "use queue.configure({ keepFinishedMs })",
+  removeOnFail: "failed jobs expire with the topic's retention; use queue.remove or queue.drain",
+  onDiscard: "use onFailed",
 };
-
-let hasWarnedOfTries = false;
 
 /** Throws DT_MQ_OPTIONS, listing every problem. */
 export function resolveWorkerOptions(
@@ -166,13 +168,6 @@ export function resolveWorkerOptions(
     REMEDIES,
   );
   const { onError } = input;
-  if (input.maxTries !== undefined && options.deadLetterTopic === null && !hasWarnedOfTries) {
-    hasWarnedOfTries = true;
-    process.emitWarning(
-      `maxTries has no effect without deadLetterTopic: queue ${JSON.stringify(queue)} retries failed jobs indefinitely`,
-      "MqWarning",
-    );
-  }
   return {
     ...options,
     tags: [...new Set(options.tags)],
@@ -195,11 +190,11 @@ export function failedJobOf({ part, job }: Attempt, message: ReceivedMessage): F
   return { queue: part.queue, id: job.id, message, tries: job.tries };
 }
 
-function warnOfDiscard(error: MqError, { queue, message }: FailedJob): void {
+function warnOfFailedJob(error: MqError, { queue, message }: FailedJob): void {
   if (error.cause === undefined) {
     const position = `${message.topic}/${message.partition}/${message.offset}`;
     process.emitWarning(
-      `job ${position} was discarded from queue ${JSON.stringify(queue)}: ${error.message}`,
+      `job ${position} has failed for good in queue ${JSON.stringify(queue)}: ${error.message}`,
       "MqWarning",
     );
   }

@@ -311,7 +311,7 @@ export class Worker {
     part.isReady = false;
     this.#free -= count;
     let given = NOTHING;
-    const { leaseMs, tags, deadLetterTopic, maxStalls } = this.#options;
+    const { leaseMs, tags, deadLetterTopic } = this.#options;
     const expiresMs = performance.now() + leaseMs;
     try {
       given = await part.take({
@@ -320,7 +320,7 @@ export class Worker {
         leaseMs,
         tags,
         deadLetterTopic: deadLetterTopic ?? "",
-        countsStalls: maxStalls !== null,
+        countsStalls: true,
       });
       part.isFull = false;
     } catch (error) {

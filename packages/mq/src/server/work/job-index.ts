@@ -56,13 +56,19 @@ export class JobIndex {
     );
   }
 
-  /** Returns the offset of the last message with the id that is in the queue's history, or null. */
-  async findFinished({ queue, id }: JobRequest): Promise<number | null> {
-    const notes = this.#state.queues.all.get(queue)?.control?.notes.finished;
-    const isFinished = ({ offset }: JobMessage): boolean => notes?.all.has(offset) === true;
-    const blocks = (): number[] => notes?.blocks.toSorted((a, b) => b - a) ?? [];
+  /** Returns the last message with the id that is a failed job or in the queue's history, or null. */
+  async findFinished({ queue, id }: JobRequest): Promise<JobMessage | null> {
+    const control = this.#state.queues.all.get(queue)?.control ?? null;
+    if (control === null) {
+      return null;
+    }
+    const { failed, notes } = control;
+    const isFinished = ({ offset }: JobMessage): boolean =>
+      notes.finished.all.has(offset) || failed.get(offset) !== undefined;
+    const blocks = (): number[] =>
+      [...new Set([...notes.finished.blocks, ...failed.blocks.keys()])].toSorted((a, b) => b - a);
     const messages = await this.#search(id, blocks, (found) => found.some(isFinished));
-    return messages.findLast(isFinished)?.offset ?? null;
+    return messages.findLast(isFinished) ?? null;
   }
 
   /** Whether a unique job with the id follows the offset, in any state. */

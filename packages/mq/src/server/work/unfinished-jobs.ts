@@ -1,4 +1,4 @@
-import type { UnfinishedState } from "../../command/queue.ts";
+import type { JobSpan, UnfinishedState } from "../../command/queue.ts";
 import { offsetsOf } from "../../partition/delayed-range.ts";
 import type { OpenJob } from "../../partition/work-change.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";
@@ -26,7 +26,7 @@ export interface OffsetPage {
  */
 export function candidates(
   { open, ranges, control, nextOffset }: WorkQueue,
-  states: readonly UnfinishedState[],
+  states: JobSpan["states"],
   from: number,
   endOffset: number,
   count: number,
@@ -38,6 +38,11 @@ export function candidates(
   const lastOfFullPage = found.length < count ? undefined : found.at(-1);
   // Each source is complete before this offset.
   let end = Math.min(endOffset, (lastOfFullPage ?? Infinity) + 1);
+  if (states.includes("failed") && control !== null) {
+    const failed = control.failed.slice(from, count);
+    end = Math.min(end, (failed[count - 1] ?? Infinity) + 1);
+    failed.forEach((offset) => found.push(offset));
+  }
   for (const [offset, job] of open) {
     if (offset >= from && states.includes(stateOf(job, nowMs))) {
       found.push(offset);
