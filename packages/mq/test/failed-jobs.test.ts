@@ -2,6 +2,7 @@ import { until } from "@dt/test-kit";
 import { expect, test, vi } from "vitest";
 import type { MqChannel } from "../src/client/channel.ts";
 import { MqClient } from "../src/client/mq-client.ts";
+import { MqConnection } from "../src/client/mq-connection.ts";
 import type { JobInfo } from "../src/client/queue/job-info.ts";
 import { UnrecoverableError } from "../src/client/worker/job.ts";
 import type { WorkerOptions } from "../src/client/worker/worker-options.ts";
@@ -206,7 +207,7 @@ test.each([
 test("below feature level 7, a worker's own limit discards no job, and the sender's limit still applies", async () => {
   const cluster = await startMqCluster(1, [GROUP], {}, { maxLevel: 6 });
   await using _cluster = { [Symbol.asyncDispose]: () => cluster.close() };
-  await using mq = new MqClient(cluster.client, { groupId: GROUP });
+  const mq = new MqConnection(cluster.client, { groupId: GROUP });
   const queue = mq.topic<string>("orders").queue("mail");
   await queue.send("once", { maxTries: 1 });
   expect(await attemptsOf(mq, {})).toBe(1);

@@ -77,7 +77,7 @@ test("a result is a failure, or gone, if the job gives none", async () => {
   const gone = { code: "DT_MQ_JOB_GONE" };
   expect(await queue.result(await send("nothing"))).toBeUndefined();
   await expect(queue.result(await send("fail"))).rejects.toMatchObject(failed("no paper"));
-  await expect(queue.result(await send("70000"))).rejects.toMatchObject(failed("exceeds"));
+  await expect(queue.result(await send("70000"))).rejects.toThrow(/DT_MQ_RESULT_INVALID.*exceeds/u);
   await expect(queue.result(await queue.send("1"))).rejects.toMatchObject(gone);
   const large = await Promise.all(Array.from({ length: 20 }, () => send("65534")));
   expect(new Set(await Promise.all(large.map((job) => queue.result(job)))).size).toBe(1);

@@ -9,7 +9,7 @@ import { confirmName } from "./confirm-name.ts";
 import { registerQueueControl } from "./queue-control.ts";
 import { withMq } from "./with-mq.ts";
 import { work, type WorkOptions } from "./work.ts";
-import { append, positiveInteger } from "../arguments.ts";
+import { append, positiveInteger, wholeNumber } from "../arguments.ts";
 import { notes } from "../help-notes.ts";
 
 export function registerQueueCommands(mq: Command, context: CliContext): void {
@@ -37,12 +37,12 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
       1000,
     )
     .option("--job-timeout <time>", "fail an attempt and send SIGTERM after this long", parsePause)
-    .option("--dead-letters <topic>", "topic for messages that fail all attempts")
-    .option("--tries <n>", "maximum number of attempts", positiveInteger, 5)
+    .option("--dead-letters <topic>", "move jobs that fail all attempts to this topic; default: keep them as failed")
+    .option("--tries <n>", "maximum number of attempts; default: 180, or 5 with --dead-letters", positiveInteger)
     .option(
       "--stalls <n>",
-      "redeliveries after a worker's death, which then use no attempt",
-      positiveInteger,
+      "redeliveries after a worker's death, which use no attempt; default: 4, or 0 for a job with one attempt",
+      wholeNumber,
     )
     .option(
       "--postpone <time>",
@@ -81,10 +81,10 @@ async function listQueues(
   options: AdminCommandOptions,
 ): Promise<void> {
   const described = await withMq(context, options, true, (mq) => mq.describeQueues(topic));
-  const queues = described.map(({ queue, left, open }) => ({ queue, left, open }));
-  const rows = queues.map(({ queue, left, open }) => [queue, left, open]);
+  const queues = described.map(({ queue, left, open, failed }) => ({ queue, left, open, failed }));
+  const rows = queues.map(({ queue, left, open, failed }) => [queue, left, open, failed]);
   await printOutput(context, options, queues, () =>
-    formatTable(["queue", "undelivered", "unfinished"], rows),
+    formatTable(["queue", "undelivered", "unfinished", "failed"], rows),
   );
 }
 

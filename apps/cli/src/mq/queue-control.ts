@@ -19,7 +19,7 @@ interface SetOptions extends AdminCommandOptions {
 }
 
 interface DrainOptions extends AdminCommandOptions {
-  readonly state: readonly ("waiting" | "delayed" | "retrying")[];
+  readonly state: readonly ("waiting" | "delayed" | "retrying" | "failed")[];
 }
 
 /** Adds the commands that use a queue handle. `command` creates a subcommand of `dt mq queue` that takes a topic. */
@@ -70,11 +70,11 @@ export function registerQueueControl(
     )
     .option("--result-retention <time>", "how long results are kept", parsePause);
   command("drain")
-    .description("remove the jobs that have not started")
+    .description("remove the waiting jobs, or those in other states")
     .argument("<queue>", "queue name")
     .addOption(
       new Option("--state <states...>", "the states to remove")
-        .choices(["waiting", "delayed", "retrying"])
+        .choices(["waiting", "delayed", "retrying", "failed"])
         .default(["waiting"]),
     )
     .action(async (topic: string, queue: string, options: DrainOptions) => {
@@ -131,6 +131,7 @@ function formatStatus(status: QueueStatus): string {
       "delayed",
       "running",
       "retrying",
+      "failed",
       "concurrency",
       "per key",
       "rate",
@@ -144,6 +145,7 @@ function formatStatus(status: QueueStatus): string {
         delayed,
         running,
         retrying,
+        status.failed,
         concurrency ?? NONE,
         keyConcurrency ?? NONE,
         rateText,

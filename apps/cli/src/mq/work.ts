@@ -25,7 +25,7 @@ const MAX_RESULT_LENGTH = 1 << 20;
 export interface WorkOptions extends ConnectOptions {
   readonly queue: string;
   readonly concurrency: number;
-  readonly tries: number;
+  readonly tries?: number;
   readonly stalls?: number;
   readonly retry: number;
   readonly jobTimeout?: number;
@@ -52,9 +52,10 @@ export async function work(
     const worker = mq.worker(queue, topic, {
       retryMs: retry,
       timeoutMs: options.jobTimeout,
+      maxTries: tries,
       maxStalls: options.stalls,
       tags: tag,
-      ...(deadLetters === undefined ? {} : { deadLetterTopic: deadLetters, maxTries: tries }),
+      ...(deadLetters === undefined ? {} : { deadLetterTopic: deadLetters }),
       onError: (error) => {
         // Without a command, only the output can fail.
         if (error instanceof CliError || (file === undefined && !isCallError(error))) {

@@ -269,6 +269,7 @@ export interface WorkQueue {
   readonly delayed: number;
   readonly running: number;
   readonly retrying: number;
+  readonly failed: number;
   readonly oldestDueAgeMs: number;
   readonly retries: number;
   readonly deadLetters: number;
@@ -306,7 +307,7 @@ export interface JobsPage {
   readonly isUnknown: boolean;
   readonly isPaused: boolean;
   readonly counts: Readonly<Record<UnfinishedState, number>>;
-  /** `dead` is null if it is unknown. The others are missing unless the queue keeps finished jobs. */
+  /** `dead` is null if it is unknown. `completed` and `canceled` are missing unless the queue keeps finished jobs. */
   readonly endedCounts: Readonly<{ dead: number | null } & Partial<Record<FinishedState, number>>>;
   /** False while some delayed jobs may count as waiting, or the reverse. */
   readonly isExact: boolean;

@@ -34,7 +34,7 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
     durationMs,
     result = null,
   } = job;
-  const isDead = state === "dead";
+  const hasFailed = state === "dead" || state === "failed";
   const isFinished = ["completed", "failed", "canceled"].includes(state);
   const ending = state === "running" ? "cancel" : "remove";
   const [isAsked, setAsked] = useState(false);
@@ -76,10 +76,10 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
         <button
           type="button"
           disabled={isBusy}
-          onClick={() => onAction?.(isDead ? "retry" : "run")}
+          onClick={() => onAction?.(hasFailed ? "retry" : "run")}
         >
-          {isDead ? <RotateCcw /> : <Play />}
-          {isDead ? "Retry" : "Run now"}
+          {hasFailed ? <RotateCcw /> : <Play />}
+          {hasFailed ? "Retry" : "Run now"}
         </button>
         <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
           <Trash2 /> Remove job
@@ -112,7 +112,7 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
             )}
           </span>
         </summary>
-        {onAction === null || isFinished ? null : actions}
+        {onAction === null || (isFinished && !hasFailed) ? null : actions}
         <h2>Data</h2>
         <pre tabIndex={0}>{value === null ? <i>no value</i> : readable(value)}</pre>
         {lastError === null ? null : (

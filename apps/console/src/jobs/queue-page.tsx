@@ -20,9 +20,9 @@ const STATES = [
   "running",
   "delayed",
   "retrying",
+  "failed",
   "dead",
   "completed",
-  "failed",
   "canceled",
 ] as const;
 /** What each action on jobs has done. */
@@ -120,7 +120,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
   }, [value]);
   const counts = { ...page?.counts, ...page?.endedCounts };
   const mayDrain =
-    page?.mayChangeQueue === true && ["waiting", "delayed", "retrying"].includes(state);
+    page?.mayChangeQueue === true && ["waiting", "delayed", "retrying", "failed"].includes(state);
   const mayChangeAll =
     (isDead ? page?.mayChangeJobs === true : mayDrain) &&
     text === "" &&
@@ -165,7 +165,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
             onClick={() => show(each)}
           >
             {each}{" "}
-            <span class={`tag ${each === "dead" && counts.dead ? "bad" : ""}`}>
+            <span class={`tag ${(each === "dead" || each === "failed") && counts[each] ? "bad" : ""}`}>
               {page?.isExact === false && (each === "waiting" || each === "delayed") ? "≈ " : ""}
               {counts[each]?.toLocaleString("en")}
             </span>
@@ -270,9 +270,9 @@ function settingsText({
     keyConcurrency !== null && `At most ${countText(keyConcurrency, "job")} per key.`,
     rate !== null && `At most ${countText(rate.max, "job")} in ${period(rate.perMs)}.`,
     deadLetterTopic === null
-      ? "The queue has no dead-letter topic."
+      ? "Failed jobs stay in the queue."
       : `Dead jobs go to ${deadLetterTopic}.`,
-    endedCounts.completed === undefined && "Set keepFinishedMs to see finished jobs.",
+    endedCounts.completed === undefined && "Set keepFinishedMs to see completed jobs.",
   ]
     .filter(Boolean)
     .join(" ");

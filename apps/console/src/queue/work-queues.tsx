@@ -18,6 +18,7 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
             <th class="number extra">Delayed</th>
             <th class="number">Running</th>
             <th class="number extra">Retrying</th>
+            <th class="number">Failed</th>
             <th class="number" title="How long the oldest due job has waited for a worker">
               Oldest due
             </th>
@@ -50,6 +51,7 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
               <Count of={counts.delayed} style="extra" />
               <Count of={counts.running} />
               <Count of={counts.retrying} style="extra" />
+              <Count of={counts.failed} style={counts.failed > 0 ? "alarm" : ""} />
               <td class={`number ${(ageMs ?? 0) > LONG_WAIT_MS ? "alarm" : ""}`}>
                 {ageMs === undefined ? "unknown" : ageText(ageMs)}
               </td>

@@ -238,6 +238,14 @@ export const METRICS = {
       "state",
     ),
     define(
+      "dt_mq_queue_failed_jobs",
+      "gauge",
+      "Jobs that have failed for good, and can be retried or removed.",
+      "topic",
+      "partition",
+      "queue",
+    ),
+    define(
       "dt_mq_queue_oldest_due_seconds",
       "gauge",
       "How long the oldest due job has waited for a worker.",

@@ -50,6 +50,10 @@ export class QueueMetrics {
         ...ofQueues(({ retrying }) => retrying, { state: "retrying" }),
       ]),
       metric(
+        "dt_mq_queue_failed_jobs",
+        ofQueues(({ failed }) => failed),
+      ),
+      metric(
         "dt_mq_queue_oldest_due_seconds",
         ofQueues(({ oldestDueAgeMs }) => oldestDueAgeMs / 1000),
       ),
