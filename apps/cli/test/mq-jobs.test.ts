@@ -19,7 +19,9 @@ function work(topic: string, flags: readonly string[], script: string): DtProces
 }
 
 async function untilDone(topic: string): Promise<void> {
-  await expect.poll(async () => (await dt(["queue", "list", topic])).stdout).toMatch(/^q +0 +0$/mu);
+  await expect
+    .poll(async () => (await dt(["queue", "list", topic])).stdout)
+    .toMatch(/^q +0 +0 +0$/mu);
 }
 
 it("runs jobs with any key bytes", async () => {
@@ -41,7 +43,7 @@ it("looks up and removes a job, and lists and retries a dead letter", async () =
   await Promise.all(["mail", "dead"].map((topic) => dt(["topic", "create", topic])));
   await dt(["produce", "mail", "later", "--id", "a", "--delay", "1h"]);
   const job = (verb: string, queue = "q") => dt(["job", verb, "mail", "a", "--queue", queue]);
-  expect((await job("get")).stdout).toMatch(/^delayed +0 +\S+Z +0 +0 +later$/mu);
+  expect((await job("get")).stdout).toMatch(/^delayed +0 +\S+Z +0 +0 +- +later$/mu);
   expect(await job("remove")).toMatchObject({ code: 0, stdout: "removed a\n" });
   expect((await job("get")).stderr).toContain("DT_CLI_NO_JOB");
   expect((await job("remove", "typo")).stderr).toContain("DT_MQ_QUEUE_UNKNOWN");
@@ -59,7 +61,28 @@ it("looks up and removes a job, and lists and retries a dead letter", async () =
     "sent 1 dead letter back\n",
   );
   expect((await dt(["dead-letters", "list", "dead", "-o", "json"])).stdout).toBe("[]\n");
-  expect((await dt(["queue", "list", "mail"])).stdout).toMatch(/^q +1 +0$/mu);
+  expect((await dt(["queue", "list", "mail"])).stdout).toMatch(/^q +1 +0 +0$/mu);
+});
+
+it("keeps the jobs that have used their attempts, and retries and removes them", async () => {
+  await dt(["topic", "create", "cards"]);
+  const job = (verb: string, ...rest: string[]) =>
+    dt(["job", verb, "cards", ...rest, "--queue", "q"]);
+  await Promise.all(["a", "b", "c"].map((id) => job("add", "card", "--id", id)));
+  const worker = work("cards", ["--tries", "2", "--retry", "1ms", "--stalls", "0"], "exit 3");
+  await expect
+    .poll(async () => (await dt(["queue", "list", "cards"])).stdout)
+    .toMatch(/^q +0 +0 +3$/mu);
+  worker.kill("SIGINT");
+  await worker.finished();
+  expect((await job("get", "a")).stdout).toMatch(/^failed +2 .* sh exited with 3 /mu);
+  expect((await job("retry", "a")).stdout).toBe("retried a\n");
+  expect((await job("remove", "b")).stdout).toBe("removed b\n");
+  expect((await job("list", "--state", "failed")).stdout).toMatch(/^POSITION.*\n0\/\d +c .*\n$/u);
+  expect((await dt(["queue", "status", "cards", "q"])).stdout).toMatch(/^active +1 +0 +0 +0 +1 /mu);
+  expect((await dt(["queue", "drain", "cards", "q", "--state", "failed"])).stdout).toBe(
+    "removed 1 job\n",
+  );
 });
 
 it("aborts a running job, shows it afterwards, and stores a schedule with an interval", async () => {
@@ -137,7 +160,7 @@ it("adds, lists, promotes and removes jobs, and limits, pauses and drains a queu
   const { job, queue } = queueOf("steer");
   expect(
     await queue("set", "--concurrency", "4", "--rate", "100/1m", "--key-concurrency", "1"),
-  ).toMatch(/^active +0 +0 +0 +0 +4 +1 +100\/1m +1h +none$/mu);
+  ).toMatch(/^active +0 +0 +0 +0 +0 +4 +1 +100\/1m +1h +none$/mu);
   expect(await queue("set", "--concurrency", "none")).toMatch(/ none +1 +100\/1m /u);
   expect(await queue("pause")).toMatch(/^paused /mu);
   const unique = (policy: string) => ["--id", "a", "--unique", policy, "--delay", "1h"];

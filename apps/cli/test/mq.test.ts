@@ -236,7 +236,7 @@ it("runs a command for each message, and retries it on failure", async () => {
   await expect.poll(async () => (await dt(["consume", "dead"])).stdout).toBe("bad\n");
   await expect
     .poll(async () => (await dt(["queue", "list", "jobs"])).stdout)
-    .toMatch(/^q +0 +0$/mu);
+    .toMatch(/^q +0 +0 +0$/mu);
   process.kill("SIGINT");
   expect(await process.exit).toBe(0);
   expect(process.stdout.split("\n").toSorted()).toEqual([
@@ -270,7 +270,7 @@ it("leaves messages in the queue if the worker cannot process any", async () => 
   expect((await dt(["consume", "buried"])).stdout).toBe("");
   const { stdout } = await dt(["queue", "list", "kept"]);
   // The second message was never delivered, and the first one is not acknowledged.
-  expect(stdout.match(/^[bc] +1 +1$/gmu)).toHaveLength(2);
+  expect(stdout.match(/^[bc] +1 +1 +0$/gmu)).toHaveLength(2);
   // No message was claimed for the missing command.
   expect(stdout).not.toMatch(/^a /mu);
 });
@@ -288,7 +288,9 @@ it("continues when a command temporarily cannot start, or gets SIGPIPE from its 
   });
   onTestFinished(() => void worker.kill("SIGKILL"));
   const output = Promise.all([textIn(worker.stdout), textIn(worker.stderr)]);
-  await expect.poll(async () => (await dt(["queue", "list", "odd"])).stdout).toMatch(/^q +0 +0$/mu);
+  await expect
+    .poll(async () => (await dt(["queue", "list", "odd"])).stdout)
+    .toMatch(/^q +0 +0 +0$/mu);
   worker.kill("SIGINT");
   const [stdout, stderr] = await output;
   expect(stdout.trim().split("\n").toSorted()).toEqual(words.toSorted());
@@ -320,7 +322,7 @@ it("records the results of its other commands before it exits on a closed output
   const { code, stderr } = await new DtProcess(argv, { cwd: directory, env }).finished();
   expect(stderr).toContain("sh: its output pipe was closed");
   expect(code).toBe(CliExit.usage);
-  expect((await dt(["queue", "list", "both"])).stdout).toMatch(/^q +0 +1$/mu);
+  expect((await dt(["queue", "list", "both"])).stdout).toMatch(/^q +0 +1 +0$/mu);
 });
 
 it("runs the examples of @dt/mq", async () => {

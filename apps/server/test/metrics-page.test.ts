@@ -113,6 +113,7 @@ beforeAll(async () => {
       "dt_mq_messages_total{",
       "dt_mq_consumer_offset{",
       'dt_mq_queue_jobs{topic="orders",partition="0",queue="(no worker yet)",state="unread"} 1',
+      'dt_mq_queue_failed_jobs{topic="orders",partition="0",queue="(no worker yet)"} 0',
     ];
     return needed.every((series) => bodies.some((body) => body.includes(series))) ? bodies : null;
   };

@@ -152,7 +152,9 @@ test("thousands of failed jobs are listed newest first after a failover, and a s
   expect(encodePartition(restored)).toEqual(snapshot);
   const failedOf = (state?: PartitionState) => state?.queues.all.get("mail")?.control?.failed;
   const last = { timeMs: Infinity, offset: 0 };
-  expect(failedOf(restored)?.after(last, 5000)).toEqual(failedOf(kit.states()[0])?.after(last, 5000));
+  expect(failedOf(restored)?.after(last, 5000)).toEqual(
+    failedOf(kit.states()[0])?.after(last, 5000),
+  );
   restored.queues.trim(1500);
   expect([failedOf(restored)?.size, failedOf(restored)?.firstSince(0)]).toEqual([1500, 1500]);
 });
@@ -160,17 +162,20 @@ test("thousands of failed jobs are listed newest first after a failover, and a s
 test.each([
   [HOUR_MS, 7 * DAY_MS],
   [30 * DAY_MS, 30 * DAY_MS],
-])("with a retention of %d ms, a job is kept for %d ms after its failure", async (retentionMs, keptMs) => {
-  const kit = await startQueue();
-  await kit.queue.sendBatch([{ value: "done" }, { value: "failed" }]);
-  await kit.finish(1);
-  pass(40 * DAY_MS);
-  await fail(kit);
-  const options = resolvePartitionOptions({ retentionMs });
-  const after = (ms: number): number =>
-    retainedOffset(kit.states()[0] as PartitionState, options, Date.now() + ms);
-  expect([after(keptMs), after(keptMs + 1)]).toEqual([1, 2]);
-});
+])(
+  "with a retention of %d ms, a job is kept for %d ms after its failure",
+  async (retentionMs, keptMs) => {
+    const kit = await startQueue();
+    await kit.queue.sendBatch([{ value: "done" }, { value: "failed" }]);
+    await kit.finish(1);
+    pass(40 * DAY_MS);
+    await fail(kit);
+    const options = resolvePartitionOptions({ retentionMs });
+    const after = (ms: number): number =>
+      retainedOffset(kit.states()[0] as PartitionState, options, Date.now() + ms);
+    expect([after(keptMs), after(keptMs + 1)]).toEqual([1, 2]);
+  },
+);
 
 test.each([
   [{}, 180],
@@ -226,11 +231,11 @@ test("a result that cannot be stored does not report its job as failed", async (
     if (value === "bad") {
       throw new UnrecoverableError("no such user");
     }
-    return value === "large" ? "x".repeat(100_000) : 1n;
+    return value === "large" ? "x".repeat(100_000) : new Set([1]);
   });
   for (const [value, code] of [
     ["large", "DT_MQ_RESULT_INVALID"],
-    ["bigint", "DT_MQ_RESULT_INVALID"],
+    ["set", "DT_MQ_RESULT_INVALID"],
     ["bad", "DT_MQ_JOB_FAILED"],
   ] as const) {
     const sent = await queue.send(value, { keepResult: true });

@@ -39,7 +39,12 @@ interface ListOptions extends JobOptions {
 
 const CHANGES = [
   ["run", "runNow", "promoted", "make a waiting, delayed or retrying job the next one"],
-  ["retry", "retry", "retried", "send a failed or dead job back to its queue, or run a retrying one now"],
+  [
+    "retry",
+    "retry",
+    "retried",
+    "send a failed or dead job back to its queue, or run a retrying one now",
+  ],
   ["abort", "cancel", "canceled", "cancel a job, even if it is running"],
   ["remove", "remove", "removed", "remove a job that is not running; a dead job needs --at"],
 ] as const;
@@ -76,7 +81,9 @@ export function registerJobControl(job: Command, context: CliContext): void {
       addJob(context, topic, value, options),
     );
   command("list")
-    .description("list the jobs in a state; completed and canceled ones need queue set --keep-finished")
+    .description(
+      "list the jobs in a state; completed and canceled ones need queue set --keep-finished",
+    )
     .addOption(new Option("--state <state>", "state").choices(ANY_JOB_STATES).default("waiting"))
     .option("--count <n>", "maximum number of jobs, up to 1000", positiveInteger, 100)
     .option("--cursor <cursor>", "continue an earlier list")

@@ -37,8 +37,15 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
       1000,
     )
     .option("--job-timeout <time>", "fail an attempt and send SIGTERM after this long", parsePause)
-    .option("--dead-letters <topic>", "move jobs that fail all attempts to this topic; default: keep them as failed")
-    .option("--tries <n>", "maximum number of attempts; default: 180, or 5 with --dead-letters", positiveInteger)
+    .option(
+      "--dead-letters <topic>",
+      "move jobs that fail all attempts to this topic; default: keep them as failed",
+    )
+    .option(
+      "--tries <n>",
+      "maximum number of attempts; default: 180, or 5 with --dead-letters",
+      positiveInteger,
+    )
     .option(
       "--stalls <n>",
       "redeliveries after a worker's death, which use no attempt; default: 4, or 0 for a job with one attempt",

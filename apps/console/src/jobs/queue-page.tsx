@@ -165,7 +165,9 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
             onClick={() => show(each)}
           >
             {each}{" "}
-            <span class={`tag ${(each === "dead" || each === "failed") && counts[each] ? "bad" : ""}`}>
+            <span
+              class={`tag ${(each === "dead" || each === "failed") && counts[each] ? "bad" : ""}`}
+            >
               {page?.isExact === false && (each === "waiting" || each === "delayed") ? "≈ " : ""}
               {counts[each]?.toLocaleString("en")}
             </span>

@@ -157,6 +157,35 @@ test(
   },
 );
 
+test("the jobs page retries and removes failed jobs", BROWSER, async () => {
+  const cluster = await scratchCluster({ nodeCount: 1, http: true });
+  await using mq = await connect(cluster.endpoints, { timeoutMs: TIMEOUT_MS });
+  await mq.createTopic("mail");
+  const queue = mq.topic<string>("mail").queue("mailer");
+  await queue.sendBatch(["a", "b", "c"].map((id) => ({ value: id, id })));
+  const worker = queue.worker({ onError: () => {} });
+  void worker.run(() => Promise.reject(new UnrecoverableError("no paper")));
+  await expect.poll(() => queue.status(), SOON).toMatchObject({ failed: 3 });
+  await worker.close();
+  const page = await open(consoleAddress(cluster, "/jobs"));
+  await page.locator(".work-queues .alarm", { hasText: "3" }).waitFor();
+  await page.getByRole("link", { name: "mailer" }).click();
+  await click(page, "failed 3");
+  await showsIds(page, "c", "b", "a");
+  await page.locator(".jobs summary", { hasText: "no paper" }).first().click();
+  await expectAccessible(page);
+  await click(page, "Retry");
+  await showsIds(page, "b", "a");
+  await page.locator(".jobs summary").first().click();
+  await click(page, "Remove job");
+  await click(page, "Yes, remove it");
+  await showsIds(page, "a");
+  await click(page, "Remove all failed jobs");
+  await confirm(page, "Queue name", "mailer", "Remove all");
+  await page.getByText("No failed jobs.").waitFor();
+  expect(await queue.status()).toMatchObject({ failed: 0, waiting: 1 });
+});
+
 async function serve(mq: MqConnection, options?: JobsPageOptions): Promise<number> {
   const server = createServer(jobsPage(mq, options));
   await once(server.listen(0, "127.0.0.1"), "listening");

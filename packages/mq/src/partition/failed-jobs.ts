@@ -97,7 +97,9 @@ export class FailedJobs {
     const offsets: number[] = [];
     for (const number of Float64Array.from(this.#blocks.keys()).sort()) {
       if (number >= blockOf(from) && offsets.length < count) {
-        offsets.push(...this.#jobsOf(number).flatMap(({ offset }) => (offset < from ? [] : offset)));
+        offsets.push(
+          ...this.#jobsOf(number).flatMap(({ offset }) => (offset < from ? [] : offset)),
+        );
       }
     }
     return offsets;
@@ -131,7 +133,10 @@ export class FailedJobs {
   #open(number: number): Map<number, Failure> {
     if (this.#decoded?.number !== number) {
       this.#close();
-      this.#decoded = { number, jobs: new Map(this.#jobsOf(number).map((job) => [job.offset, job])) };
+      this.#decoded = {
+        number,
+        jobs: new Map(this.#jobsOf(number).map((job) => [job.offset, job])),
+      };
     }
     return this.#decoded.jobs;
   }

@@ -358,7 +358,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   async drain(
     states: readonly ("waiting" | "delayed" | "retrying" | "failed")[] = ["waiting"],
   ): Promise<number> {
-    checker.check({ states }, { states: is.arrayOf(is.oneOf("waiting", "delayed", "retrying", "failed")) });
+    checker.check(
+      { states },
+      { states: is.arrayOf(is.oneOf("waiting", "delayed", "retrying", "failed")) },
+    );
     let count = 0;
     try {
       for (const groupId of await this.#checkName(MqCommand.manageQueue)) {
@@ -549,9 +552,16 @@ function valueOf(result: string | null): unknown {
   if (result === null) {
     throw new MqError({ code: "DT_MQ_JOB_GONE" });
   }
-  const { value, error, isCompleted } = (parseNote(result) ?? {}) as { value?: unknown; error?: string; isCompleted?: true };
+  const { value, error, isCompleted } = (parseNote(result) ?? {}) as {
+    value?: unknown;
+    error?: string;
+    isCompleted?: true;
+  };
   if (error !== undefined) {
-    throw new MqError({ code: isCompleted === true ? "DT_MQ_RESULT_INVALID" : "DT_MQ_JOB_FAILED", reason: error });
+    throw new MqError({
+      code: isCompleted === true ? "DT_MQ_RESULT_INVALID" : "DT_MQ_JOB_FAILED",
+      reason: error,
+    });
   }
   return value;
 }

@@ -57,7 +57,8 @@ export class JobHandler {
     let maxTries = own.maxTries ?? this.#options.maxTries ?? defaultTries;
     let maxStalls = this.#options.maxStalls ?? (maxTries === 1 ? 0 : DEFAULT_STALLS);
     attempt.message = message;
-    const mayEnd = attempt.expiries > maxStalls || (job.tries >= maxTries && own.maxTries === undefined);
+    const mayEnd =
+      attempt.expiries > maxStalls || (job.tries >= maxTries && own.maxTries === undefined);
     if (mayEnd && deadLetterTopic === null && !attempt.part.keepsFailed) {
       if (!(await this.#askPartition(attempt, message)) || attempt.isLost || attempt.isReleased) {
         attempt.isPostponed = true;
@@ -157,7 +158,11 @@ export class JobHandler {
       return attempt.isDead;
     } catch (error) {
       this.#options.onFailure(error, attempt, message);
-      return isTooLarge(error) && (await this.#askPartition(attempt, message)) && attempt.part.keepsFailed;
+      return (
+        isTooLarge(error) &&
+        (await this.#askPartition(attempt, message)) &&
+        attempt.part.keepsFailed
+      );
     }
   }
 
