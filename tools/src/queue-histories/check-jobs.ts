@@ -1,4 +1,4 @@
-import type { AddEvent, JobEvent, RemoveEvent, ResultEvent, RunEvent } from "./job-event.ts";
+import type { AddEvent, JobEvent, RemoveEvent, ResultEvent, RetryEvent, RunEvent } from "./job-event.ts";
 
 /** The events of one job. */
 interface JobHistory {
@@ -6,9 +6,16 @@ interface JobHistory {
   readonly runs: readonly RunEvent[];
   readonly removals: readonly RemoveEvent[];
   readonly results: readonly ResultEvent[];
+  /** Those that may have had an effect. */
+  readonly retries: readonly RetryEvent[];
+  /** How often the last list of failed jobs has it. */
+  readonly listings: number;
 }
 
-/** Returns the violations in the history of a work queue. The history must continue until the queue is empty. */
+/**
+ * Returns the violations in the history of a work queue. Every accepted job must end completed, failed and listed, or removed or
+ * replaced on request. The history must continue until no job is unfinished, and end with the list of failed jobs.
+ */
 export function checkJobs(events: readonly JobEvent[]): string[] {
   const problems: string[] = [];
   const jobs: JobHistory[] = [];
@@ -22,6 +29,8 @@ export function checkJobs(events: readonly JobEvent[]): string[] {
         runs: all.filter((each) => each.event === "run"),
         removals: all.filter((each) => each.event === "remove"),
         results: all.filter((each) => each.event === "result"),
+        retries: all.filter((each) => each.event === "retry").filter(({ outcome }) => outcome !== "kept"),
+        listings: all.filter((each) => each.event === "failed").length,
       });
     }
   }
@@ -55,8 +64,14 @@ function replacements({ add }: JobHistory, others: readonly JobHistory[]): AddEv
     );
 }
 
-/** The job cannot have finished before this time. Infinity if nothing can have finished it. */
+/** The job cannot have finished or failed before this time. A job fails without a run if its workers die. */
 function earliestEndMs(job: JobHistory, others: readonly JobHistory[]): number {
+  const mayHaveFailed = job.listings + job.retries.length > 0 || job.removals.some(({ wasFailed }) => wasFailed === true);
+  return mayHaveFailed ? job.add.startMs : earliestExitMs(job, others);
+}
+
+/** The job cannot have left its queue before this time. Infinity if it was not completed, removed or replaced. */
+function earliestExitMs(job: JobHistory, others: readonly JobHistory[]): number {
   return Math.min(
     ...job.runs.filter(({ isDone }) => isDone).map(({ endMs }) => endMs),
     ...job.removals.filter(({ outcome }) => outcome !== "kept").map(({ startMs }) => startMs),
@@ -72,13 +87,22 @@ function latestEndMs({ removals, results }: JobHistory): number {
 
 /** Checks that an accepted job ends once and for a reason, and that no other job runs. */
 function* checkJob(job: JobHistory, others: readonly JobHistory[]): Generator<string> {
-  const { add, runs, removals, results } = job;
+  const { add, runs, removals, results, listings } = job;
   const { value, outcome } = add;
   if (runs.length > 0 && (outcome === "failed" || outcome === "ignored")) {
     yield `${value} ran, but its outcome was ${outcome}`;
   }
-  if (isAccepted(add) && earliestEndMs(job, others) === Infinity) {
-    yield `${value} was acknowledged but never finished`;
+  if (isAccepted(add) && listings === 0 && earliestExitMs(job, others) === Infinity) {
+    yield `${value} vanished: it was not completed, listed as failed or removed`;
+  }
+  if (listings > 0 && (outcome === "failed" || outcome === "ignored")) {
+    yield `${value} is listed as failed, but its outcome was ${outcome}`;
+  }
+  if (listings > 0 && latestEndMs(job) < Infinity) {
+    yield `${value} is listed as failed after its removal or its result`;
+  }
+  if (listings > 1) {
+    yield `${value} is listed as failed ${listings} times`;
   }
   if (runs.some(({ startMs }) => startMs > latestEndMs(job))) {
     yield `${value} ran after its removal or its result`;
@@ -119,7 +143,8 @@ function* checkId(job: JobHistory, others: readonly JobHistory[]): Generator<str
 
 /** Checks that no job of a key runs after a later one has started. */
 function* checkOrder(jobs: readonly JobHistory[]): Generator<string> {
-  for (const { add, runs } of jobs) {
+  // A failed job frees its key, so its retry follows later jobs.
+  for (const { add, runs } of jobs.filter(({ retries }) => retries.length === 0)) {
     const lastMs = Math.max(...runs.map(({ startMs }) => startMs));
     const later = jobs.find(
       (other) =>

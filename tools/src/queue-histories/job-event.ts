@@ -33,6 +33,8 @@ export interface RunEvent extends Call {
 export interface RemoveEvent extends Call {
   readonly event: "remove";
   readonly outcome: "removed" | "kept" | "unknown";
+  /** Whether the client had found the job in the list of failed jobs. */
+  readonly wasFailed?: boolean;
 }
 
 /** A client received a job's result. Each handler returns the value of its job. */
@@ -41,4 +43,15 @@ export interface ResultEvent extends Call {
   readonly result: string;
 }
 
-export type JobEvent = AddEvent | RunEvent | RemoveEvent | ResultEvent;
+/** A client tried to retry a failed job. `kept`: the call returned false or had no effect. */
+export interface RetryEvent extends Call {
+  readonly event: "retry";
+  readonly outcome: "retried" | "kept" | "unknown";
+}
+
+/** At the end of the history, the queue listed the job as failed. */
+export interface FailedEvent extends Call {
+  readonly event: "failed";
+}
+
+export type JobEvent = AddEvent | RunEvent | RemoveEvent | ResultEvent | RetryEvent | FailedEvent;

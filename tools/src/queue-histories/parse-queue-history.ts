@@ -4,6 +4,7 @@ import type { QueueEvent } from "./queue-event.ts";
 const OUTCOMES: readonly unknown[] = ["ok", "failed", "unknown"];
 const ADD_OUTCOMES: readonly unknown[] = ["added", "ignored", "replaced", "failed", "unknown"];
 const REMOVE_OUTCOMES: readonly unknown[] = ["removed", "kept", "unknown"];
+const RETRY_OUTCOMES: readonly unknown[] = ["retried", "kept", "unknown"];
 
 /** Parses one JSON event per line and skips empty lines. Throws a `HistoryError` for an invalid line. */
 export function parseQueueHistory(text: string): QueueEvent[] {
@@ -49,12 +50,16 @@ function problemOf(fields: Record<string, unknown>): string | null {
       return problemOfCall(fields, ADD_OUTCOMES.includes(outcome), "outcome");
     case "remove":
       return problemOfCall(fields, REMOVE_OUTCOMES.includes(outcome), "outcome");
+    case "retry":
+      return problemOfCall(fields, RETRY_OUTCOMES.includes(outcome), "outcome");
+    case "failed":
+      return problemOfCall(fields, true, "value");
     case "run":
       return problemOfCall(fields, typeof fields["isDone"] === "boolean", "isDone");
     case "result":
       return problemOfCall(fields, typeof fields["result"] === "string", "result");
     default:
-      return "event must be send, read, move, give or compact, or for a job add, run, remove or result";
+      return "event must be send, read, move, give or compact, or for a job add, run, remove, result, retry or failed";
   }
 }
 

@@ -18,20 +18,7 @@ export interface Finding {
  * Faults that are not fixed yet. They do not fail a run. A check must recognize the cause and let the run continue, so that an entry
  * hides as little as possible. After a fix, delete that code, and move the entry to `MUTATIONS`.
  */
-export const KNOWN_FAILURES: readonly Finding[] = [
-  {
-    id: "stalled-worker-uses-the-only-attempt",
-    failure: /^jobs: one-attempt job \S+ vanished after its worker stalled$/u,
-    focus: ["jobs", "clients", "balance"],
-    seed: 1,
-  },
-  {
-    id: "handle-names-another-job",
-    failure: /^jobs: after a loss, the handle of .* got the result of/u,
-    focus: ["jobs", "recover"],
-    seed: null,
-  },
-];
+export const KNOWN_FAILURES: readonly Finding[] = [];
 
 export function explains(
   { failure, story }: Finding,

@@ -56,11 +56,11 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 1,
   },
   {
-    id: "job-discarded-without-running",
+    id: "job-fails-without-running",
     patches: [
       { file: "mq/client/worker/take-ids.js", find: "lost: this.#lost", replace: "lost: []" },
     ],
-    failure: /^jobs: one-attempt job \S+ was acknowledged but never finished/u,
+    failure: /^jobs: one-attempt job \S+ failed before its last attempt/u,
     focus: ["jobs", "power", "zones"],
     seed: 14,
   },
@@ -145,7 +145,7 @@ export const MUTATIONS: readonly Mutation[] = [
     id: "unreadable-sector-stalls-consumers",
     patches: [{ file: "raft/log/raft-log.js", find: '=== "EIO"', replace: "=== null" }],
     failure:
-      /a new consumer cannot read|skipped \d+ messages|never finished|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
+      /a new consumer cannot read|skipped \d+ messages|vanished|EIO|^convergence: group .* (does not run|lags|has voters)|^command: |^liveness: /u,
     story: /a read of the bad sector fails/u,
     focus: ["messages", "bad-sector", "balance"],
     seed: 2,

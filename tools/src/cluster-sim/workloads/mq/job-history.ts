@@ -7,13 +7,17 @@ import type { Client } from "../client.ts";
 
 /** The clocks of two healthy hosts differ by less. */
 const CLOCK_MS = 50;
-/** A worker's default. */
+/** A worker's defaults. */
 const LEASE_MS = 30_000;
+const MAX_STALLS = 4;
+
+/** How an attempt has ended: the delay before the next one, or the end of the job. */
+export type Ending = number | "completed" | "failed";
 
 interface Run {
   readonly startMs: number;
   endMs: number;
-  isDone: boolean;
+  ending: Ending | null;
   /** The next run must not start earlier. */
   retryAtMs: number;
   /** Whether its worker may still rely on the lease. */
@@ -26,12 +30,18 @@ export interface TrackedJob {
   readonly options: QueueSendOptions;
   readonly send: Call<SentJob>;
   readonly runs: Run[];
-  removal?: Call<boolean>;
+  readonly removals: Call<boolean>[];
+  readonly retries: Call<boolean>[];
+  /** When a client first found it in the list of failed jobs. */
+  seenFailedMs?: number;
   result?: Call<string>;
-  isFinished?: Call<boolean>;
+  isCompleted?: Call<boolean>;
 }
 
-/** Beyond the rules of `checkJobs`, a job must not start early, while another run holds its lease, or after it has finished. */
+/**
+ * Beyond the rules of `checkJobs`, a job must not start early, while another run holds its lease, or after it has finished.
+ * It fails only after its last attempt, or after more stalls than it allows.
+ */
 export class JobHistory {
   readonly #app: Application;
   readonly #topic: string;
@@ -55,20 +65,34 @@ export class JobHistory {
   }
 
   onSent(value: string, options: QueueSendOptions, send: Call<SentJob>): TrackedJob {
-    const job = { value, options, send, runs: [] };
+    const job = { value, options, send, runs: [], removals: [], retries: [] };
     this.#jobs.set(value, job);
     return job;
   }
 
-  /** Call the result when the handler ends, with the delay of the retry or null. It returns the start of the run. */
-  onRun(value: string, worker: Client, signal: AbortSignal): (retryMs: number | null) => number {
+  maxTriesOf(value: string): number | undefined {
+    return this.#jobs.get(value)?.options.maxTries;
+  }
+
+  onSeenFailed(value: string): TrackedJob | undefined {
+    const job = this.#jobs.get(value);
+    if (job === undefined) {
+      this.#problems.push(`${value} is listed as failed, but was never sent`);
+    } else {
+      job.seenFailedMs ??= this.#app.nowMs;
+    }
+    return job;
+  }
+
+  /** Call the result when the handler ends. It returns the start of the run. */
+  onRun(value: string, worker: Client, signal: AbortSignal): (ending: Ending) => number {
     const app = this.#app;
     const { cluster, nowMs: startMs } = app;
     const job = this.#jobs.get(value);
     const run: Run = {
       startMs,
       endMs: Infinity,
-      isDone: false,
+      ending: null,
       retryAtMs: 0,
       isLeased: () =>
         run.endMs === Infinity &&
@@ -78,7 +102,7 @@ export class JobHistory {
     if (job === undefined) {
       this.#problems.push(`${value} was never sent`);
     } else {
-      const { send, options, runs } = job;
+      const { send, options, runs, retries } = job;
       const earlier = runs.filter(
         (each) => !cluster.losses.affects(this.#topic, { startMs: each.startMs, endMs: startMs }),
       );
@@ -94,36 +118,40 @@ export class JobHistory {
             cluster.isCalmSince(each.startMs) &&
             app.hasExactTime(each.startMs),
         ) && "before its retry was due",
-        earlier.some((each) => each.isDone && cluster.isCalmSince(each.startMs)) &&
+        earlier.some((each) => each.ending === "completed" && cluster.isCalmSince(each.startMs)) &&
           "again in a healthy cluster",
+        options.maxTries === 1 && earlier.length > retries.length && "again, although it has one attempt",
       ];
       this.#problems.push(
         ...problems.flatMap((text) => (text === false ? [] : `${value} started ${text}`)),
       );
       runs.push(run);
     }
-    return (retryMs) => {
-      const retryAtMs = signal.aborted ? 0 : app.nowMs + (retryMs ?? 0);
-      Object.assign(run, {
-        endMs: app.nowMs,
-        isDone: retryMs === null && !signal.aborted,
-        retryAtMs,
-      });
+    return (ending) => {
+      run.endMs = app.nowMs;
+      if (!signal.aborted) {
+        run.ending = ending;
+        run.retryAtMs = app.nowMs + (typeof ending === "number" ? ending : 0);
+      }
       return startMs;
     };
   }
 
-  /** Call it when the queue is empty. */
-  check(): string[] {
-    const byId = Map.groupBy(this.#jobs.values(), ({ options }) =>
-      options.unique === undefined ? options.id : undefined,
-    );
-    const events = (byId.get(undefined) ?? []).flatMap((job) => this.#eventsOf(job));
-    byId.delete(undefined);
+  /** Call it when no job is unfinished, with the values in the list of failed jobs. */
+  check(failed: readonly string[]): string[] {
+    const { nowMs } = this.#app;
+    failed.forEach((value) => this.onSeenFailed(value));
+    const jobs = [...this.#jobs.values()];
+    const byId = Map.groupBy(jobs.filter(isDeduplicated), ({ options }) => options.id);
+    const events = [
+      ...jobs.flatMap((job) => this.#eventsOf(job)),
+      ...failed.map((value) => ({ event: "failed", value, startMs: nowMs, endMs: nowMs }) as const),
+    ];
     return [
       ...this.#problems,
       ...checkJobs(events),
-      ...[...byId.values()].flatMap((jobs) => this.#checkDuplicates(jobs)),
+      ...[...byId.values()].flatMap((each) => this.#checkDuplicates(each)),
+      ...jobs.flatMap((job) => this.#checkFailure(job, failed.includes(job.value))),
     ];
   }
 
@@ -132,14 +160,30 @@ export class JobHistory {
     const kept = jobs.filter(({ send }) => !this.#app.cluster.losses.covers(this.#topic, send));
     const ran = kept.filter(({ runs }) => runs.length > 0).map(({ value }) => value);
     const isDue = kept.some(({ send }) => send.outcome === "ok");
-    const hasFinished = jobs.some(({ runs }) => runs.some(({ isDone }) => isDone));
-    return ran.length > 1 || (isDue && !hasFinished)
+    const hasRun = jobs.some(({ runs }) => runs.some(({ ending }) => ending === "completed"));
+    return ran.length > 1 || (isDue && !hasRun)
       ? [`of the jobs with ${String(jobs[0]?.options.id)}, [${ran.join()}] ran`]
       : [];
   }
 
+  /** Checks the cause of a job's first failure, and of the one after its last retry. */
+  #checkFailure(job: TrackedJob, isListed: boolean): string[] {
+    const { value, send, runs, retries, seenFailedMs } = job;
+    const retry = retries.findLast(({ result }) => result === true);
+    const hasCause = (since: Interval, endMs: number): boolean =>
+      runs.some((run) => run.ending === "failed" && run.endMs >= since.startMs && run.endMs <= endMs) ||
+      this.#app.cluster.losses.affects(this.#topic, { startMs: since.startMs, endMs }) ||
+      this.#mayHaveStalled(job, since);
+    if (seenFailedMs !== undefined && !hasCause(send, seenFailedMs)) {
+      return [`${value} failed before its last attempt`];
+    }
+    return isListed && retry !== undefined && !hasCause(retry, Infinity)
+      ? [`${value} was retried, but is failed without a last attempt`]
+      : [];
+  }
+
   #eventsOf(job: TrackedJob): JobEvent[] {
-    const { value, options, send, runs, removal, result, isFinished } = job;
+    const { value, options, send, runs, removals, retries, result, isCompleted } = job;
     const { losses, world } = this.#app.cluster;
     const timesOf = ({ startMs, endMs }: Interval) => ({ value, startMs, endMs });
     const isKeptUntil = ({ endMs }: Interval): boolean =>
@@ -154,15 +198,20 @@ export class JobHistory {
     const events: JobEvent[] = runs.map((run) => ({
       event: "run",
       ...timesOf(run),
-      isDone: run.isDone,
+      isDone: run.ending === "completed",
     }));
-    if (removal !== undefined && removal.outcome !== "failed") {
-      const answer = removal.result === true ? "removed" : "kept";
-      events.push({
-        event: "remove",
-        ...timesOf(removal),
-        outcome: removal.outcome === "ok" && isKeptUntil(removal) ? answer : "unknown",
-      });
+    const outcomeOf = <T>(call: Call<boolean>, success: T): T | "kept" | "unknown" => {
+      if (call.outcome === "unknown" || (call.outcome === "ok" && !isKeptUntil(call))) {
+        return "unknown";
+      }
+      return call.result === true ? success : "kept";
+    };
+    const wasFailed = job.seenFailedMs !== undefined;
+    for (const call of removals) {
+      events.push({ event: "remove", ...timesOf(call), outcome: outcomeOf(call, "removed" as const), wasFailed });
+    }
+    for (const call of retries) {
+      events.push({ event: "retry", ...timesOf(call), outcome: outcomeOf(call, "retried" as const) });
     }
     if (result?.outcome === "ok" && isKeptUntil(result)) {
       events.push({ event: "result", ...timesOf(result), result: result.result });
@@ -170,22 +219,17 @@ export class JobHistory {
     } else if (result?.outcome === "ok" && result.result !== value) {
       world.fail("jobs", `after a loss, the handle of ${value} got the result of ${result.result}`);
     }
-    if (isFinished?.result === true && isKeptUntil(isFinished)) {
-      events.push({ event: "result", ...timesOf(isFinished), result: value });
+    if (isCompleted?.result === true && isKeptUntil(isCompleted)) {
+      events.push({ event: "result", ...timesOf(isCompleted), result: value });
       world.reach("confirmed end of a job");
     }
-    if (
-      options.maxTries === 1 &&
-      outcome === "added" &&
-      !runs.some(({ isDone }) => isDone) &&
-      this.#mayHaveStalled(job)
-    ) {
-      world.fail("jobs", `${value} vanished after its worker stalled`);
-      return [];
+    if (isDeduplicated(job) && outcome === "ignored") {
+      // For `checkJobs`, it is a send that has stored no job.
+      return [{ event: "add", ...timesOf(send), outcome: "failed" }, ...events];
     }
     const orderKey = losses.affects(this.#topic, life) ? undefined : options.key;
     const facts = {
-      ...(typeof options.id === "string" && { id: options.id }),
+      ...(options.unique !== undefined && typeof options.id === "string" && { id: options.id }),
       ...(typeof orderKey === "string" && { orderKey }),
     };
     return [
@@ -194,16 +238,22 @@ export class JobHistory {
     ];
   }
 
-  /** Whether a worker crashed or paused while it could have had the job, or stayed cut off for most of a lease. */
-  #mayHaveStalled({ send, runs }: TrackedJob): boolean {
-    const startMs = runs[0]?.startMs ?? send.startMs;
-    return (
-      [...this.#workers].some(({ stalls }) =>
-        stalls.some((stall) => stall.endMs > startMs && stall.startMs < send.endMs + LEASE_MS),
-      ) ||
-      this.#errorTimes.some(
-        (timeMs) => timeMs > startMs + LEASE_MS / 2 && timeMs < send.endMs + 2 * LEASE_MS,
-      )
+  /** Whether workers crashed, paused or stayed cut off for most of a lease often enough while they could have had the job. */
+  #mayHaveStalled({ options, runs }: TrackedJob, since: Interval): boolean {
+    const isOnce = options.maxTries === 1;
+    const first = runs.find((run) => run.startMs >= since.startMs);
+    const startMs = first?.startMs ?? since.startMs;
+    const endMs = isOnce ? Math.max(startMs, since.endMs) + LEASE_MS : Infinity;
+    const stalls = [...this.#workers]
+      .flatMap((worker) => worker.stalls)
+      .filter((stall) => stall.endMs > startMs && stall.startMs < endMs);
+    const errors = this.#errorTimes.filter(
+      (timeMs) => timeMs > startMs + LEASE_MS / 2 && timeMs < endMs + LEASE_MS,
     );
+    return stalls.length + errors.length > (isOnce ? 0 : MAX_STALLS);
   }
+}
+
+function isDeduplicated({ options }: TrackedJob): boolean {
+  return options.id !== undefined && options.unique === undefined;
 }
