@@ -72,7 +72,7 @@ export class FailedJobs {
     const first = blockOf(startOffset);
     for (const number of this.#blocks.keys()) {
       if (number <= first) {
-        const jobs = number < first ? [] : [...this.#open(number).values()];
+        const jobs = number < first ? [] : this.#jobsOf(number);
         this.#decoded = null;
         this.#store(
           number,
