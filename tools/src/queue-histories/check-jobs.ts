@@ -1,4 +1,11 @@
-import type { AddEvent, JobEvent, RemoveEvent, ResultEvent, RetryEvent, RunEvent } from "./job-event.ts";
+import type {
+  AddEvent,
+  JobEvent,
+  RemoveEvent,
+  ResultEvent,
+  RetryEvent,
+  RunEvent,
+} from "./job-event.ts";
 
 /** The events of one job. */
 interface JobHistory {
@@ -29,7 +36,9 @@ export function checkJobs(events: readonly JobEvent[]): string[] {
         runs: all.filter((each) => each.event === "run"),
         removals: all.filter((each) => each.event === "remove"),
         results: all.filter((each) => each.event === "result"),
-        retries: all.filter((each) => each.event === "retry").filter(({ outcome }) => outcome !== "kept"),
+        retries: all
+          .filter((each) => each.event === "retry")
+          .filter(({ outcome }) => outcome !== "kept"),
         listings: all.filter((each) => each.event === "failed").length,
       });
     }
@@ -66,7 +75,9 @@ function replacements({ add }: JobHistory, others: readonly JobHistory[]): AddEv
 
 /** The job cannot have finished or failed before this time. A job fails without a run if its workers die. */
 function earliestEndMs(job: JobHistory, others: readonly JobHistory[]): number {
-  const mayHaveFailed = job.listings + job.retries.length > 0 || job.removals.some(({ wasFailed }) => wasFailed === true);
+  const mayHaveFailed =
+    job.listings + job.retries.length > 0 ||
+    job.removals.some(({ wasFailed }) => wasFailed === true);
   return mayHaveFailed ? job.add.startMs : earliestExitMs(job, others);
 }
 

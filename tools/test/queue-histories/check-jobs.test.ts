@@ -50,8 +50,14 @@ test.each([
   ["a was never sent", [run("a")]],
   [VANISHED, [add("a"), run("a", false), remove("a", "kept")]],
   [VANISHED, [add("a"), run("a", false), retry("a"), run("a", false)]],
-  ["a is listed as failed, but its outcome was ignored", [unique("b", "added"), unique("a", "ignored"), run("b"), failed("a")]],
-  ["a is listed as failed after its removal or its result", [add("a"), remove("a", "removed"), failed("a")]],
+  [
+    "a is listed as failed, but its outcome was ignored",
+    [unique("b", "added"), unique("a", "ignored"), run("b"), failed("a")],
+  ],
+  [
+    "a is listed as failed after its removal or its result",
+    [add("a"), remove("a", "removed"), failed("a")],
+  ],
   ["a is listed as failed 2 times", [add("a"), failed("a"), failed("a")]],
   ["a ran, but its outcome was failed", [add("a", "failed"), run("a")]],
   ["a ran after its removal or its result", [add("a"), remove("a", "removed"), run("a")]],

@@ -65,6 +65,39 @@ export const MUTATIONS: readonly Mutation[] = [
     seed: 14,
   },
   {
+    id: "failed-job-is-discarded",
+    patches: [
+      {
+        file: "mq/server/work/work-plan.js",
+        find: "isKept = this.keepsFailed",
+        replace: "isKept = false",
+      },
+    ],
+    failure: /^jobs: \S+ job \S+ vanished/u,
+    focus: ["jobs", "balance"],
+    seed: 1,
+  },
+  {
+    id: "retention-deletes-failed-jobs",
+    patches: [{ file: "mq/server/retention.js", find: ", firstFailed)", replace: ")" }],
+    failure: /^jobs: \S+ job \S+ vanished/u,
+    focus: ["jobs", "balance"],
+    seed: 1,
+  },
+  {
+    id: "stalled-worker-uses-an-attempt",
+    patches: [
+      {
+        file: "mq/client/worker/worker.js",
+        find: "countsStalls: true",
+        replace: "countsStalls: false",
+      },
+    ],
+    failure: /^jobs: .* started with fewer attempts left/u,
+    focus: ["jobs", "clients", "balance"],
+    seed: 1,
+  },
+  {
     id: "leader-that-cannot-replicate-stays",
     patches: [
       { file: "raft/transport/peers/mtu-probe.js", find: "10 << 10", replace: "0" },

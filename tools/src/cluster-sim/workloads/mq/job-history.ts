@@ -1,4 +1,4 @@
-import type { QueueSendOptions, SentJob } from "@dt/mq";
+import type { Job, QueueSendOptions, SentJob } from "@dt/mq";
 import { checkJobs } from "../../../queue-histories/check-jobs.ts";
 import type { JobEvent } from "../../../queue-histories/job-event.ts";
 import type { Interval } from "../../checks/losses.ts";
@@ -17,7 +17,9 @@ export type Ending = number | "completed" | "failed";
 interface Run {
   readonly startMs: number;
   endMs: number;
+  /** Null while it runs, and if it has lost its lease. */
   ending: Ending | null;
+  mayUseAttempt: boolean;
   /** The next run must not start earlier. */
   retryAtMs: number;
   /** Whether its worker may still rely on the lease. */
@@ -85,7 +87,7 @@ export class JobHistory {
   }
 
   /** Call the result when the handler ends. It returns the start of the run. */
-  onRun(value: string, worker: Client, signal: AbortSignal): (ending: Ending) => number {
+  onRun(value: string, worker: Client, { signal, tries }: Job): (ending: Ending) => number {
     const app = this.#app;
     const { cluster, nowMs: startMs } = app;
     const job = this.#jobs.get(value);
@@ -93,6 +95,7 @@ export class JobHistory {
       startMs,
       endMs: Infinity,
       ending: null,
+      mayUseAttempt: false,
       retryAtMs: 0,
       isLeased: () =>
         run.endMs === Infinity &&
@@ -120,7 +123,11 @@ export class JobHistory {
         ) && "before its retry was due",
         earlier.some((each) => each.ending === "completed" && cluster.isCalmSince(each.startMs)) &&
           "again in a healthy cluster",
-        options.maxTries === 1 && earlier.length > retries.length && "again, although it has one attempt",
+        options.maxTries === 1 &&
+          earlier.length > retries.length &&
+          "again, although it has one attempt",
+        tries > 1 + runs.filter((each) => each.mayUseAttempt).length &&
+          "with fewer attempts left, although none had failed",
       ];
       this.#problems.push(
         ...problems.flatMap((text) => (text === false ? [] : `${value} started ${text}`)),
@@ -129,6 +136,7 @@ export class JobHistory {
     }
     return (ending) => {
       run.endMs = app.nowMs;
+      run.mayUseAttempt = ending !== "completed";
       if (!signal.aborted) {
         run.ending = ending;
         run.retryAtMs = app.nowMs + (typeof ending === "number" ? ending : 0);
@@ -171,7 +179,9 @@ export class JobHistory {
     const { value, send, runs, retries, seenFailedMs } = job;
     const retry = retries.findLast(({ result }) => result === true);
     const hasCause = (since: Interval, endMs: number): boolean =>
-      runs.some((run) => run.ending === "failed" && run.endMs >= since.startMs && run.endMs <= endMs) ||
+      runs.some(
+        (run) => run.ending === "failed" && run.endMs >= since.startMs && run.endMs <= endMs,
+      ) ||
       this.#app.cluster.losses.affects(this.#topic, { startMs: since.startMs, endMs }) ||
       this.#mayHaveStalled(job, since);
     if (seenFailedMs !== undefined && !hasCause(send, seenFailedMs)) {
@@ -208,10 +218,19 @@ export class JobHistory {
     };
     const wasFailed = job.seenFailedMs !== undefined;
     for (const call of removals) {
-      events.push({ event: "remove", ...timesOf(call), outcome: outcomeOf(call, "removed" as const), wasFailed });
+      events.push({
+        event: "remove",
+        ...timesOf(call),
+        outcome: outcomeOf(call, "removed" as const),
+        wasFailed,
+      });
     }
     for (const call of retries) {
-      events.push({ event: "retry", ...timesOf(call), outcome: outcomeOf(call, "retried" as const) });
+      events.push({
+        event: "retry",
+        ...timesOf(call),
+        outcome: outcomeOf(call, "retried" as const),
+      });
     }
     if (result?.outcome === "ok" && isKeptUntil(result)) {
       events.push({ event: "result", ...timesOf(result), result: result.result });

@@ -1,5 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, UnrecoverableError, type Job, type QueueSendOptions, type SentJob, type TopicQueue } from "@dt/mq";
+import {
+  connect,
+  UnrecoverableError,
+  type Job,
+  type QueueSendOptions,
+  type SentJob,
+  type TopicQueue,
+} from "@dt/mq";
 import type { SimRandom } from "@dt/raft/testing";
 import { sample } from "../../cluster/sample.ts";
 import { createTopic, drawReplicas } from "../../operator/groups.ts";
@@ -67,9 +74,7 @@ export const jobs: Workload = async (app, random) => {
     drawReplicas(cluster, random),
     random.pick(["", "--retention 10s"]),
   );
-  const open = async (
-    options: object = app.options(random),
-  ): Promise<Queue> =>
+  const open = async (options: object = app.options(random)): Promise<Queue> =>
     (await connect(cluster.endpoints, options)).topic<string>(TOPIC).queue("main");
 
   if (kinds.includes("ordered")) {
@@ -100,9 +105,9 @@ export const jobs: Workload = async (app, random) => {
         },
       });
       const handle = async (message: { value: string }, job: Job): Promise<string> => {
-        const { signal, tries } = job;
+        const { tries } = job;
         const value = message.value.trim();
-        const end = history.onRun(value, client, signal);
+        const end = history.onRun(value, client, job);
         // After a retry, such a job can succeed.
         const isDoomed = /^(doomed|unrecoverable)/u.test(value) && random.chance(0.8);
         const isFatal = isDoomed && value.startsWith("unrecoverable");
@@ -194,21 +199,32 @@ export const jobs: Workload = async (app, random) => {
       }
       return [
         ...(unfinished > 0 ? [`the queue keeps ${unfinished} unfinished jobs`] : []),
-        ...(unfinished === 0 && count !== failed.length ? [`the queue counts ${count} failed jobs, and lists ${failed.length}`] : []),
+        ...(unfinished === 0 && count !== failed.length
+          ? [`the queue counts ${count} failed jobs, and lists ${failed.length}`]
+          : []),
         ...history.check(failed),
       ];
     });
 };
 
 /** Retries or removes some of the newest failed jobs. */
-async function tendFailedJobs(app: Application, random: SimRandom, queue: Queue, history: JobHistory): Promise<void> {
+async function tendFailedJobs(
+  app: Application,
+  random: SimRandom,
+  queue: Queue,
+  history: JobHistory,
+): Promise<void> {
   const { result: page } = await app.call(null, () => queue.list("failed", { limit: 3 }));
   const found = (page?.jobs ?? []).map((job) => [job, history.onSeenFailed(valueOf(job))] as const);
   for (const [job, tracked] of found) {
     const action = random.pick(["retry", "remove", null, null] as const);
     if (tracked !== undefined && action !== null) {
       const calls = action === "retry" ? tracked.retries : tracked.removals;
-      const { result } = await app.call(null, () => queue[action](job), (call) => calls.push(call));
+      const { result } = await app.call(
+        null,
+        () => queue[action](job),
+        (call) => calls.push(call),
+      );
       if (result === true) {
         app.cluster.world.reach(action === "retry" ? "retried failed job" : "removed failed job");
       }
