@@ -295,3 +295,10 @@ describe("limits", () => {
     await expect(other.open()).rejects.toMatchObject({ code: "DT_LOG_FOREIGN_FILE" });
   });
 });
+
+test("a power loss brings back no file after all snapshots were removed", async () => {
+  const disk = await storeWith([10, 20]);
+  await storeOn(disk).removeAll();
+  const files = disk.crash(NOTHING_SURVIVES).paths();
+  expect(files.filter((path) => path.startsWith(`${SNAPSHOTS}/`))).toEqual([]);
+});

@@ -120,6 +120,10 @@ export async function removeSnapshots(
   for (const path of finished) {
     await removeUnfinished(fileSystem, unfinishedPath(path));
   }
+  // A removed replica is not opened again, so nothing would delete the files that a power loss brings back.
+  if (names.length > 0) {
+    await fileSystem.syncDirectory(directory);
+  }
 }
 
 /** Removes a snapshot directory that has its temporary name. */

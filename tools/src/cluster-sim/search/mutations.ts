@@ -82,7 +82,7 @@ export const MUTATIONS: readonly Mutation[] = [
     patches: [{ file: "mq/server/retention.js", find: ", firstFailed)", replace: ")" }],
     failure: /^jobs: \S+ job \S+ vanished/u,
     focus: ["jobs", "balance"],
-    seed: 1,
+    seed: 29,
   },
   {
     id: "stalled-worker-uses-an-attempt",
