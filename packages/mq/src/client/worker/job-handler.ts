@@ -9,6 +9,7 @@ import { isTooLarge, stackOf, type DeadLetterSender } from "./dead-letter.ts";
 import { toJson, UnrecoverableError, type Job } from "./job.ts";
 import type { OutageRetry } from "../outage.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
+import type { WorkerPartition } from "./worker-partition.ts";
 import { failedJobOf, type ResolvedWorkerOptions } from "./worker-options.ts";
 
 /** Processes one message. The job is complete when the handler returns, and is retried if it throws. */
@@ -34,6 +35,8 @@ export class JobHandler {
   readonly #options: ResolvedWorkerOptions;
   readonly #deadLetters: DeadLetterSender;
   readonly #retry: OutageRetry;
+  /** The limit for a job without its own. */
+  readonly #maxTries: number;
 
   constructor(
     handle: ResultHandler,
@@ -45,6 +48,9 @@ export class JobHandler {
     this.#options = options;
     this.#deadLetters = deadLetters;
     this.#retry = retry;
+    const defaultTries =
+      options.deadLetterTopic === null ? DEFAULT_TRIES : DEFAULT_DEAD_LETTER_TRIES;
+    this.#maxTries = options.maxTries ?? defaultTries;
   }
 
   /** Resolves with the delay before the next attempt, or null if the job is complete or has failed for good. */
@@ -53,14 +59,13 @@ export class JobHandler {
     const { deadLetterTopic } = this.#options;
     const own = attemptOptionsOf(message);
     const { timeoutMs = this.#options.timeoutMs } = own;
-    const defaultTries = deadLetterTopic === null ? DEFAULT_TRIES : DEFAULT_DEAD_LETTER_TRIES;
-    let maxTries = own.maxTries ?? this.#options.maxTries ?? defaultTries;
+    let maxTries = own.maxTries ?? this.#maxTries;
     let maxStalls = this.#options.maxStalls ?? (maxTries === 1 ? 0 : DEFAULT_STALLS);
     attempt.message = message;
     const mayEnd =
       attempt.expiries > maxStalls || (job.tries >= maxTries && own.maxTries === undefined);
     if (mayEnd && deadLetterTopic === null && !attempt.part.keepsFailed) {
-      if (!(await this.#askPartition(attempt, message)) || attempt.isLost || attempt.isReleased) {
+      if (!(await this.#askPartition(attempt.part)) || attempt.isLost || attempt.isReleased) {
         attempt.isPostponed = true;
         return 0;
       }
@@ -132,6 +137,15 @@ export class JobHandler {
     return job.pauseMs ?? (attempt.isReleased ? 0 : this.pauseAfter(job.tries, own));
   }
 
+  /** Like `handle`, for a job whose batch cannot be read. It cannot be copied to a dead-letter topic either. */
+  async failUnreadable(attempt: Attempt, error: Error): Promise<number | null> {
+    const { job, part } = attempt;
+    attempt.error = shorten(error.message);
+    const isFinal =
+      job.tries >= this.#maxTries && (await this.#askPartition(part)) && part.keepsFailed;
+    return isFinal ? null : this.pauseAfter(job.tries);
+  }
+
   pauseAfter(tries: number, own: AttemptOptions = {}): number {
     const { retryMs = this.#options.retryMs } = own;
     // The worker's limit does not shorten the delay that a job has asked for.
@@ -159,18 +173,16 @@ export class JobHandler {
     } catch (error) {
       this.#options.onFailure(error, attempt, message);
       return (
-        isTooLarge(error) &&
-        (await this.#askPartition(attempt, message)) &&
-        attempt.part.keepsFailed
+        isTooLarge(error) && (await this.#askPartition(attempt.part)) && attempt.part.keepsFailed
       );
     }
   }
 
-  /** Updates `keepsFailed` of the job's partition. Resolves with false if the worker was closed during an outage. */
-  async #askPartition(attempt: Attempt, message: ReceivedMessage): Promise<boolean> {
+  /** Updates `keepsFailed` of a partition. Resolves with false if the worker was closed during an outage. */
+  async #askPartition(part: WorkerPartition): Promise<boolean> {
     const asked = await this.#retry
-      .run(() => attempt.part.probe())
-      .catch((error: unknown) => this.#options.onFailure(error, attempt, message));
+      .run(() => part.probe())
+      .catch((error: unknown) => void this.#options.onError(error));
     return asked !== null;
   }
 

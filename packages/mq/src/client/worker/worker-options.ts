@@ -86,7 +86,8 @@ export interface WorkerOptions {
   readonly onFailed?: (error: MqError, job: FailedJob) => unknown;
   /**
    * Called with DT_MQ_CODEC for each job in a stored batch that cannot be read. If it returns, the job counts as complete.
-   * Default: none, so the error goes to `onError` and the job is retried.
+   * Default: none, so the error goes to `onError` and the attempt fails. After the last one the job stays in its queue as `failed`,
+   * and `onFailed` is not called.
    */
   readonly onUnreadable?: (error: UnreadableError) => void;
 }

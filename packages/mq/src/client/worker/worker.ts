@@ -411,8 +411,9 @@ export class Worker {
         if (error !== undefined && onUnreadable !== null) {
           onUnreadable(error);
         } else {
-          onError(error ?? new MqError({ code: "DT_MQ_BAD_REPLY" }));
-          pauseMs = handler.pauseAfter(attempt.job.tries);
+          const failure = error ?? new MqError({ code: "DT_MQ_BAD_REPLY" });
+          onError(failure);
+          pauseMs = await handler.failUnreadable(attempt, failure);
         }
       }
     } finally {
