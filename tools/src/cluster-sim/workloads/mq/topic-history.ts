@@ -168,11 +168,13 @@ export class TopicHistory {
         read.consumer === FINAL_READER ? [[positionOf(read), read.value]] : [],
       ),
     );
-    // A recovery can also keep the survivor's copy of a retried message, at another offset.
-    const isLost = (value: string, position: string): boolean => {
+    const mayBeLost = (value: string): boolean => {
       const { call } = this.#sends.get(value) ?? {};
-      return call !== undefined && final.get(position) !== value && losses.covers(this.topic, call);
+      return call !== undefined && losses.covers(this.topic, call);
     };
+    // A recovery can also keep the survivor's copy of a retried message, at another offset.
+    const isLost = (value: string, position: string): boolean =>
+      final.get(position) !== value && mayBeLost(value);
     // Compaction may remove any earlier message of a key before a reader gets to it.
     const due = new Map([...stored].map((value) => [this.#sends.get(value)?.key ?? value, value]));
     const skipped = await world.waitFor(READ_MS, () =>
@@ -195,10 +197,20 @@ export class TopicHistory {
         ...(position && { partition: String(position.partition), offset: position.offset }),
       };
     });
-    const events = [
-      ...sends,
-      ...this.#steps.filter((step) => !("value" in step && isLost(step.value, positionOf(step)))),
-    ];
+    /** By consumer and partition, the offset after a read of a lost history. */
+    const afterLost = new Map<string, number>();
+    const kept = this.#steps.filter((step) => {
+      if (step.event !== "read") {
+        return !("value" in step && isLost(step.value, positionOf(step)));
+      }
+      // A later message of that history can have the same offset in the new one. The reader repeats it.
+      const key = `${step.consumer}/${step.partition}`;
+      const isLater = afterLost.get(key) === step.offset && mayBeLost(step.value);
+      const isOfLost = isLater || isLost(step.value, positionOf(step));
+      afterLost.set(key, isOfLost ? step.offset + 1 : -1);
+      return !isOfLost;
+    });
+    const events = [...sends, ...kept];
     return [
       ...skipped,
       ...checkQueueHistory(
