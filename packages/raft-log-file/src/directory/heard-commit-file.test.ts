@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { NOTHING_SURVIVES } from "../testing/crash-choices.ts";
 import { FaultyDisk } from "../testing/index.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { HeardCommitFile, HeardCommitFiles } from "./heard-commit-file.ts";
@@ -41,6 +42,17 @@ test("stores a withdrawn commit index of the node's own", async () => {
   file.keep({ index: 9, term: 1, own: NOTHING }, 1);
   await file.close();
   expect((await openOn(disk, path, IDENTITY)).latest).toEqual({ index: 9, term: 1, own: NOTHING });
+});
+
+test("a power loss keeps the first commit index of the node's own", async () => {
+  const disk = new FaultyDisk();
+  const path = await directoryOn(disk);
+  await disk.syncDirectory("/");
+  const file = await openOn(disk, path, IDENTITY);
+  file.keep({ index: 8, term: 1, own: { index: 8, term: 1 } }, 0);
+  file.keep({ index: 9, term: 1, own: { index: 9, term: 1 } }, 1);
+  await file.close();
+  expect((await openOn(disk.crash(NOTHING_SURVIVES), path, IDENTITY)).latest.own?.index).toBe(8);
 });
 
 test("writes a postponed commit index of the node's own without another call", async () => {

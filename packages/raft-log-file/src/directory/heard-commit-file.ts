@@ -2,7 +2,7 @@ import { crc32 } from "@dt/codec";
 import { readUint64, writeUint64, unlessMissing } from "@dt/codec/internal";
 import type { HeardCommit } from "@dt/raft";
 import { join } from "node:path";
-import { readInto, readSmallFile, removeIfThere, writeFrom } from "../fs/file-io.ts";
+import { readInto, readSmallFile, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { isOutOfSpace } from "../log-error.ts";
@@ -29,8 +29,8 @@ const NOTHING: HeardCommit = Object.freeze({ index: 0, term: 0 });
 
 /**
  * Stores the highest commit index that this node has received from a group's leader. The file is overwritten in place
- * at most once per second, or ten times with `own`, and less often with more than 100 active groups. It is never synced, so it does not slow the
- * log. A missing or torn file means that no index is known. Layout in docs/internals/log-format.md.
+ * at most once per second, or ten times with `own`, and less often with more than 100 active groups. Only the first `own` is synced, so it does not slow
+ * the log. A missing or torn file means that no index is known. Layout in docs/internals/log-format.md.
  */
 export class HeardCommitFile {
   readonly #files: HeardCommitFiles;
@@ -38,6 +38,8 @@ export class HeardCommitFile {
   readonly #identity: LogIdentity;
   #written: HeardCommit;
   #latest: HeardCommit;
+  /** After a power loss, an old `own` makes a recovery repeat messages, whereas none would make it skip some. */
+  #hasSyncedOwn = false;
   #nextMs = 0;
   /** The time of its next write slot, or null if it is not waiting for one. */
   #turnMs: number | null = null;
@@ -120,7 +122,13 @@ export class HeardCommitFile {
     // A failure is harmless: the next write includes the index, or the leader sends it again.
     this.#writing = this.#writing
       .then(() =>
-        this.#files.with(this.#path, (file) => writeFrom(file, bytes, 0, bytes.length, 0)),
+        this.#files.with(this.#path, async (file) => {
+          await writeFrom(file, bytes, 0, bytes.length, 0);
+          if (!this.#hasSyncedOwn && (heard.own?.index ?? 0) > 0) {
+            await syncFile(file);
+            this.#hasSyncedOwn = true;
+          }
+        }),
       )
       .catch(() => {});
   }
