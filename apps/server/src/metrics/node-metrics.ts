@@ -14,7 +14,7 @@ import { metric } from "./definitions.ts";
 import { familyOf, type Family } from "./family.ts";
 import { NodeMeter } from "./node-meter.ts";
 import { LoopDelay, processMetrics } from "./process-metrics.ts";
-import { QueueMetrics } from "./queue-metrics.ts";
+import { queueMetrics } from "./queue-metrics.ts";
 import { raftMetrics } from "./raft-metrics.ts";
 
 type Ports = Pick<RaftServer, "rpc" | "transport">;
@@ -86,7 +86,6 @@ export class NodeMetrics {
   readonly calls = new RpcMetrics({ commandName });
   readonly meter = new NodeMeter();
   readonly #loop = new LoopDelay();
-  readonly #queue = new QueueMetrics();
   #disk: DiskSpace | null = null;
 
   async collect(sources: MetricSources): Promise<Family[]> {
@@ -113,7 +112,7 @@ export class NodeMetrics {
           value: stopped.length,
         })),
       ),
-      ...this.#queue.collect(groups),
+      ...queueMetrics(groups),
       ...log,
       ...rpc,
       ...(sources.others?.() ?? []),
