@@ -1,3 +1,4 @@
+import { RaftError } from "@dt/raft";
 import { offsetsOf } from "../../partition/delayed-range.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";
 
@@ -39,7 +40,19 @@ export class DelayedJobs {
       if (this.#dueMs.size >= MAX_JOBS) {
         break;
       }
-      const next = await scan(this.#endOffset, (offset, dueMs) => this.#dueMs.set(offset, dueMs));
+      const from = this.#endOffset;
+      const next = await scan(from, (offset, dueMs) => this.#dueMs.set(offset, dueMs)).catch(
+        (error: unknown) => {
+          if (error instanceof RaftError && error.code === "DT_RAFT_INCOMPLETE") {
+            return from;
+          }
+          throw error;
+        },
+      );
+      if (next === from) {
+        // A damaged log must not hide the status.
+        break;
+      }
       this.#endOffset = Math.max(this.#endOffset, next ?? endOffset);
     }
     return this.#endOffset >= endOffset;
