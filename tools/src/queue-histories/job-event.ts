@@ -50,7 +50,7 @@ export interface RetryEvent extends Call {
 }
 
 /** At the end of the history, the queue listed the job as failed. */
-export interface FailedEvent extends Call {
+interface FailedEvent extends Call {
   readonly event: "failed";
 }
 

@@ -62,7 +62,7 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
     failure: /^jobs: one-attempt job \S+ failed before its last attempt/u,
     focus: ["jobs", "power", "zones"],
-    seed: 14,
+    seed: 19,
   },
   {
     id: "failed-job-is-discarded",
