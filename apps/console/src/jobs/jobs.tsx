@@ -36,7 +36,7 @@ function Queues() {
           icon={ListChecks}
           title={find === "" ? "No work queues." : "No topic with a work queue matches."}
         >
-          The first worker of a queue creates it.
+          The first job or worker of a queue creates it.
         </Empty>
       ) : null}
       <WorkQueues queues={value?.queues ?? []} />

@@ -133,7 +133,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
   if (page?.isUnknown === true) {
     return (
       <Empty icon={Inbox} title={`There is no queue ${queue} on ${topic}.`}>
-        The first worker of a queue creates it. <a href="#/jobs">Show all queues</a>
+        The first job or worker of a queue creates it. <a href="#/jobs">Show all queues</a>
       </Empty>
     );
   }
