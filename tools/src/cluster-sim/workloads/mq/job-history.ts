@@ -47,13 +47,16 @@ export interface TrackedJob {
 export class JobHistory {
   readonly #app: Application;
   readonly #topic: string;
+  /** Whether the queue has a `keyConcurrency` of 1. */
+  readonly #limitsKeys: boolean;
   readonly #jobs = new Map<string, TrackedJob>();
   readonly #workers = new Set<Client>();
   /** When workers have reported errors. */
   readonly #errorTimes: number[] = [];
   readonly #problems: string[] = [];
 
-  constructor(app: Application, topic: string) {
+  constructor(app: Application, topic: string, limitsKeys: boolean) {
+    this.#limitsKeys = limitsKeys;
     this.#app = app;
     this.#topic = topic;
   }
@@ -246,7 +249,7 @@ export class JobHistory {
       // For `checkJobs`, it is a send that has stored no job.
       return [{ event: "add", ...timesOf(send), outcome: "failed" }, ...events];
     }
-    const orderKey = losses.affects(this.#topic, life) ? undefined : options.key;
+    const orderKey = this.#limitsKeys && !losses.affects(this.#topic, life) && options.key;
     const facts = {
       ...(options.unique !== undefined && typeof options.id === "string" && { id: options.id }),
       ...(typeof orderKey === "string" && { orderKey }),

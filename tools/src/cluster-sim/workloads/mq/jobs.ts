@@ -60,13 +60,13 @@ const FINAL_KINDS: readonly string[] = ["one-attempt", "doomed", "unrecoverable"
 export const jobs: Workload = async (app, random) => {
   const { cluster } = app;
   const workers = ["worker-1", "worker-2"].slice(random.pick([0, 0, 1]));
-  const history = new JobHistory(app, TOPIC);
   const failure = new Error("the attempt fails");
   const fatal = new UnrecoverableError("no attempt can succeed");
   const allowed = (Object.keys(KINDS) as (keyof typeof KINDS)[]).filter(
     (kind) => cluster.maxLevel === undefined || !FINAL_KINDS.includes(kind),
   );
   const kinds = sample(random, allowed, random.int(4, 7));
+  const history = new JobHistory(app, TOPIC, kinds.includes("ordered"));
   await createTopic(
     cluster,
     TOPIC,
