@@ -334,7 +334,7 @@ const ADVICE: Readonly<Record<string, string>> = {
     "see why with dt cluster groups, then rerun the command, or undo it with --end",
   DT_RAFT_WRONG_HISTORY: "stop the nodes that are not part of the recovered cluster, and retry",
   DT_SERVER_QUORUM_NEEDED:
-    "start or add other replicas first, or end the drain of another node: see dt cluster groups. A removal always needs the quorum; a drain accepts --no-require-quorum",
+    "start or add other replicas first, free a full disk, or end the drain of another node: see dt cluster groups. A removal always needs the quorum; a drain accepts --no-require-quorum",
   DT_SERVER_NODES_AWAY:
     "start the nodes that are down, and end any drain: dt cluster drain ID --end",
   DT_SERVER_NO_PORT: "choose lower ports with --port",

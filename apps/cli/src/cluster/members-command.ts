@@ -111,7 +111,7 @@ function change(
     const target = targetOf(before);
     const force = options.force === true;
     if (!force) {
-      await checkTarget(client, before, target, time);
+      await checkTarget(client, before, target, time, only);
     }
     // `change` lists every observer, also one that is down.
     const added = target.observers.filter(({ nodeId }) =>
@@ -166,9 +166,14 @@ async function checkTarget(
   before: MemberTarget,
   target: MemberTarget,
   time: TimeLimit,
+  only: readonly number[],
 ): Promise<void> {
   const [members, wanted] = [membersOf(before), membersOf(target)];
-  await checkAddresses(client, members, wanted, time.leftMs());
+  // Nothing else waits for a node that is a voter already.
+  const named = only.filter((id) =>
+    [before, target].every(({ voters }) => voters.some(({ nodeId }) => nodeId === id)),
+  );
+  await checkAddresses(client, members, wanted, time.leftMs(), named);
   const omitted = members.filter(({ nodeId }) => !wanted.some((each) => each.nodeId === nodeId));
   if (omitted.length === 0 || target.voters.length === 0) {
     return;

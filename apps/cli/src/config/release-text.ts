@@ -74,7 +74,10 @@ function hasLines(text: Buffer): boolean {
 }
 
 export function changeJson({ key, before, after, isMasked }: ValueChange): object {
-  return { key, before: valueJson(before), after: valueJson(after), isMasked };
+  // A script must not take the mask for the value.
+  const shown = (value: Buffer | null | undefined): object | null =>
+    isMasked === true && value instanceof Buffer ? { kind: "value" } : valueJson(value);
+  return { key, before: shown(before), after: shown(after), isMasked };
 }
 
 /** Whether `key` is `directory` or below it. */

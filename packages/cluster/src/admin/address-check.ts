@@ -11,18 +11,19 @@ const RESPONSE_MS = 2000;
 /**
  * Checks the addresses that a membership change would store. Rejects with DT_SERVER_WRONG_NODE if another node responds at
  * one, and with DT_RAFT_MEMBERS_INVALID if a member does not respond at its new address, which would cut it off.
- * A new node may still be starting. The change itself waits for it.
+ * A new node may still be starting. The change itself waits for it. The members in `named` must respond also at their old address.
  */
 export async function checkAddresses(
   raft: RaftClient,
   members: readonly Member[],
   wanted: readonly Member[],
   timeoutMs: number,
+  named: readonly number[] = [],
 ): Promise<void> {
   const known = new Map(members.map((member) => [member.nodeId, formatAddress(member)]));
   const check = async (node: Member): Promise<void> => {
     const [before, address] = [known.get(node.nodeId), formatAddress(node)];
-    if (before === address) {
+    if (before === address && !named.includes(node.nodeId)) {
       return;
     }
     try {

@@ -3,6 +3,10 @@ import type { ReportedGroup } from "../gen/groups.ts";
 /** A group whose running nodes have had no leader for this long needs attention. */
 const ELECTION_MS = 10_000;
 
+/** What a partition rejects, and why. */
+export const NO_SPACE =
+  "sends, because too few replicas are running and have disk space; free disks, trim topics, or start nodes that are down";
+
 /** The health of a group at one moment. */
 export interface GroupHealth {
   readonly term: number;
@@ -38,7 +42,10 @@ export type NodeFacts = {
   readonly nodeId: number;
   readonly isCutOff?: true | undefined;
   readonly isPaused?: true | undefined;
-} & Pick<ReportedGroup, "term" | "lag" | "aloneMs" | "leaderlessMs" | "witnessFault">;
+} & Pick<
+  ReportedGroup,
+  "term" | "lag" | "aloneMs" | "leaderlessMs" | "witnessFault" | "lacksSpace"
+>;
 
 export function healthOf(facts: GroupFacts): GroupHealth {
   const { running, leaderId, voters } = facts;
@@ -104,6 +111,9 @@ function adviceOnDegraded(
   { voters, leaderId, running, abandoned = [] }: GroupFacts,
   aloneMs: number,
 ): string {
+  if (running.some(({ lacksSpace }) => lacksSpace)) {
+    return `the partition rejects ${NO_SPACE}`;
+  }
   const paused = running.flatMap(({ nodeId, isPaused }) => (isPaused ? nodeId : []));
   if (paused.length > 0) {
     return `${nodes(paused)} gets no new messages, because its disk is nearly full. Free its disk, trim topics, or replace the node`;

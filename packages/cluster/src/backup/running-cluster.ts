@@ -3,6 +3,7 @@ import { asGroupRejection } from "@dt/raft/internal";
 import { RpcError } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
+import { ServerError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import type { TimeLimit } from "../time-limit.ts";
 import {
@@ -60,6 +61,15 @@ export async function saveRunning(
     } catch (error) {
       if (error instanceof RpcError && error.remoteCode === "DT_RAFT_INCOMPLETE") {
         throw asGroupRejection(error);
+      }
+      if (error instanceof RpcError && error.remoteCode === "DT_RAFT_NOT_LEADER") {
+        const leaderless = [
+          { groupId: group.groupId, reason: "it has no leader; see dt cluster groups" },
+        ];
+        throw new ServerError(
+          { code: "DT_SERVER_BACKUP_INCOMPLETE", groups: leaderless },
+          { cause: error },
+        );
       }
       if (!(error instanceof RpcError) || error.remoteCode !== "DT_RAFT_NO_SNAPSHOTS") {
         throw error;

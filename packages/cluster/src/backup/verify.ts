@@ -30,7 +30,10 @@ export interface VerifiedBackup extends Omissions {
   readonly state: "good" | "incomplete";
 }
 
-/** Reads a whole backup and checks it as a restore would. Rejects with DT_SERVER_BACKUP_FILE or DT_SERVER_ARGUMENT. */
+/**
+ * Reads a whole backup and checks it as a restore would. Rejects with DT_SERVER_BACKUP_FILE or DT_SERVER_ARGUMENT.
+ * A file that can be restored but lacks data has the `state` `incomplete`, for which `dt backup verify` fails.
+ */
 export async function verifyBackup(
   file: string,
   options: BackupOptions = {},

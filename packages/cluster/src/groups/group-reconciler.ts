@@ -131,6 +131,8 @@ export interface GroupReport {
   readonly status: GroupStatus | null;
   /** On the leader: the replicas that get no entries, because their disks are nearly full. @internal */
   readonly paused: readonly number[];
+  /** On the leader of a partition: no quorum has the disk space for messages. @internal */
+  readonly lacksSpace: boolean;
 }
 
 const RETRY_MS = 1000;
@@ -226,6 +228,10 @@ export class GroupReconciler {
           leaderId: replica.group?.leader()?.nodeId ?? 0,
           status: replica.group?.status() ?? null,
           paused: replica.group?.pausedReplicas() ?? [],
+          lacksSpace:
+            replica.group?.stateMachine.pausesFullReplicas === true &&
+            replica.group.isLeader &&
+            replica.group.lacksSpace,
         };
       });
   }

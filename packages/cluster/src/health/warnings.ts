@@ -1,4 +1,4 @@
-import { span } from "../admin/group-health.ts";
+import { NO_SPACE, span } from "../admin/group-health.ts";
 import type { NodeReport } from "../gen/groups.ts";
 
 /** Above the error of a reading. The alert ClocksDiffer has the same limit. */
@@ -41,6 +41,14 @@ export function warningsOf(reports: readonly NodeReport[], down: readonly number
     const partitions = length === 1 ? "1 partition continues" : `${length} partitions continue`;
     warnings.push(
       `the disk of node ${nodeId} is nearly full, so ${partitions} without it; free its disk, trim topics, or replace the node`,
+    );
+  }
+  const full = reports.flatMap(({ groups }) =>
+    groups.filter(({ lacksSpace }) => lacksSpace),
+  ).length;
+  if (full > 0) {
+    warnings.push(
+      `${full === 1 ? "1 partition rejects" : `${full} partitions reject`} ${NO_SPACE}`,
     );
   }
   if (all.some(({ ignoresRoles }) => ignoresRoles === true)) {

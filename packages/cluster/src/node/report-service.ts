@@ -154,6 +154,7 @@ function toReported(report: GroupReport): ReportedGroup {
     lastStampMs: status?.lastTimestampMs ?? 0,
     heardCommitIndex: status?.heardCommitIndex ?? 0,
     ...(divergedIndex > 0 && { divergedIndex }),
+    ...(report.lacksSpace && { lacksSpace: true }),
     ...(report.paused.length > 0 && { paused: { nodeIds: [...report.paused] } }),
   };
 }

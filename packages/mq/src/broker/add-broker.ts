@@ -32,6 +32,9 @@ export function addBroker(node: OpenNode): Broker {
   const topics = new LocalTopics(node.configState, maxEntryBytes);
   const logger = node.loggerFor("topics");
   const reserve = new SpaceReserve(node.directory, logger, () => node.configGroup.stopped === null);
+  const logs = new Map<number, { roll(): void }>();
+  // A log that has rolled deletes its dropped segments, instead of keeping them for reuse.
+  reserve.onTouched = () => logs.forEach((log) => log.roll());
   const partitions = new PartitionHost(
     () => !reserve.isTouched,
     () => reserve.spareBytes,
@@ -98,8 +101,14 @@ export function addBroker(node: OpenNode): Broker {
           );
         }
       },
-      onLog: (opened) => void (log = opened),
-      onReplicaClosed: () => partitions.forgetStopped(groupId),
+      onLog: (opened) => {
+        log = opened;
+        logs.set(groupId, opened);
+      },
+      onReplicaClosed: () => {
+        logs.delete(groupId);
+        partitions.forgetStopped(groupId);
+      },
       options: PARTITION_OPTIONS,
     };
   };

@@ -14,6 +14,8 @@ const BYTES_PER_MS = 2 << 20;
  * or shorten their retention. Compaction may use half of it.
  */
 export class SpaceReserve {
+  /** Called when free space falls below the reserve. */
+  onTouched: (() => void) | null = null;
   readonly #disk: DiskSpace;
   readonly #logger: Logger;
   readonly #isRunning: () => boolean;
@@ -73,6 +75,9 @@ export class SpaceReserve {
     const isTouched = freeBytes < reservedBytes(space);
     if (isTouched !== this.#isTouched) {
       this.#isTouched = isTouched;
+      if (isTouched) {
+        this.onTouched?.();
+      }
       this.#logger.warn(
         { freeBytes, reservedBytes: reservedBytes(space) },
         isTouched

@@ -65,8 +65,8 @@ export class PartitionHost {
   #sweepAt = 0;
 
   /**
-   * `hasSpace` is called for each batch. While it returns false, partitions with a replica on this node
-   * reject messages with DT_MQ_NO_SPACE. Other operations continue. Default: always true.
+   * `hasSpace` is called for each batch. While it returns false, partitions continue without their replica on this node.
+   * If they need it for a quorum, they reject messages with DT_MQ_NO_SPACE. Default: always true.
    *
    * `spareBytes` returns the disk space that compaction may use. Default: unknown.
    */

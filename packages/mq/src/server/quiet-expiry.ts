@@ -10,6 +10,7 @@ import { reserve } from "./resources.ts";
 const SLACK_SHARE = 1 / 100;
 const MIN_SLACK_MS = 60_000;
 const MIN_SEGMENT_MS = 3_600_000;
+const URGENT_SEGMENT_MS = 10_000;
 const SEARCH_BYTES = 256 << 10;
 
 /**
@@ -69,10 +70,15 @@ export class QuietExpiry {
   /**
    * Whether to roll the log, because its active segment has messages and is half as old as the retention. Without retained
    * messages, any segment counts. The period grows while jobs hold retention back, because each segment keeps snapshots.
+   * An empty partition does not wait for that period while a replica lacks space.
    */
   async takeRoll(log: PartitionLog, nowMs: number, maxAgeMs: number): Promise<boolean> {
     const { startOffset, nextOffset, stampMs, compacted } = this.#state;
-    const periodMs = Math.max(MIN_SEGMENT_MS, maxAgeMs / 2, this.#ageMs(nowMs) / 2);
+    const isShort = this.#group.lacksSpace || (this.#group.pausedReplicas?.().length ?? 0) > 0;
+    const periodMs =
+      isShort && startOffset === nextOffset
+        ? URGENT_SEGMENT_MS
+        : Math.max(MIN_SEGMENT_MS, maxAgeMs / 2, this.#ageMs(nowMs) / 2);
     const index = log.segmentStart(startOffset === nextOffset ? 0 : Infinity);
     if (nextOffset === 0 || nowMs - this.#rolledMs < periodMs || log.termAt(index) === null) {
       return false;
