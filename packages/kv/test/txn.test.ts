@@ -214,6 +214,7 @@ describe("client and server both reject an invalid transaction and change nothin
     const malformed = { code: "DT_KV_REQUEST_MALFORMED" };
     await expect(kv.txn({ success: [{ op: "put" }] } as never)).rejects.toMatchObject(malformed);
     await expect(kv.txn(null as never)).rejects.toMatchObject({ code: "DT_KV_OPTIONS" });
+    await expect(kv.txn(Promise.resolve({}) as never)).rejects.toThrow("await it");
     const text = { op: "list", range: "app" };
     await expect(kv.txn({ success: [text] } as never)).rejects.toThrow('{ directory: "app" }');
     const negative: Txn = { compare: [{ key: "a", version: -1 }] };

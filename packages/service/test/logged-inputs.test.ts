@@ -457,6 +457,8 @@ describe("logged inputs of state in memory", () => {
     await cluster.run(1, Service, { group: QUICK });
     await client.set(true);
     await cluster.nodes.get(1)?.ready({ ...TIMEOUT, upgraded: true });
+    // A crash now replays no input.
+    expect(cluster.group(1)?.wouldReplayOldEntries).toBe(false);
     await expect(client.set(false)).rejects.toMatchObject({ code: "DT_SERVICE_VALUE" });
   });
 

@@ -3,6 +3,9 @@ import { checkFields, object, type OptionRules, type Rule, type Rules } from "./
 /** What to use instead of an unknown option, by its name. */
 export type Remedies = Readonly<Record<string, string>>;
 
+/** A promise has no fields, so it would pass as an empty object. */
+const NOT_AWAITED = "expected an object, but got a promise; await it";
+
 /** Collects the problems of `errorIn`, which removes them again. */
 const found: string[] = [];
 
@@ -52,6 +55,9 @@ export class OptionChecker {
   ): Error | null {
     if (typeof options !== "object") {
       return null;
+    }
+    if (options instanceof Promise) {
+      return this.#toError([NOT_AWAITED]);
     }
     const from = found.length;
     for (const name in options) {
@@ -120,6 +126,9 @@ export function checkNames(
   prefix: string = "",
   remedies?: Remedies,
 ): void {
+  if (input instanceof Promise) {
+    problems.push(prefix + NOT_AWAITED);
+  }
   if (typeof input !== "object" || input === null || !isLiteral(input)) {
     return;
   }

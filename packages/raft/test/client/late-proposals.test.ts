@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { IncomingRequest } from "@dt/rpc";
 import { until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
@@ -70,6 +70,7 @@ async function startNode(
   return { counter, write, group };
 }
 
+const lose = (request: IncomingRequest): void => void request.connection.close({ drainMs: 0 });
 const reply = (request: IncomingRequest, value: number): void =>
   request.reply((writer, v: number) => writer.u32(v), value);
 
@@ -80,12 +81,22 @@ test("X1 a retried call is applied once even if its handler awaits before propos
     await nextTurn();
     await nextTurn();
     // Drop the second response, so that the client retries.
-    propose((value) => (isLost ? request.drop() : reply(request, value)));
+    propose((value) => (isLost ? lose(request) : reply(request, value)));
   });
   expect(await write()).toBe(1);
   expect(await write()).toBe(2);
   expect(await write()).toBe(3);
   expect([requests, counter.count]).toEqual([4, 3]);
+});
+
+test("a handler that takes half of the call's timeout runs once", async () => {
+  let requests = 0;
+  const { write } = await startNode(async (request, propose) => {
+    requests++;
+    await sleep(2000);
+    propose((value) => reply(request, value));
+  });
+  expect([await write(), requests]).toEqual([1, 1]);
 });
 
 test("a proposal after the handler's response is outside the session", async () => {
@@ -109,7 +120,7 @@ test("work in an application queue belongs to the call if it is bound to the cal
     const isLost = ++requests === 1;
     queue.push(
       AsyncLocalStorage.bind(() =>
-        propose((value) => (isLost ? request.drop() : reply(request, value))),
+        propose((value) => (isLost ? lose(request) : reply(request, value))),
       ),
     );
   });

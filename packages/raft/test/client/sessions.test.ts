@@ -75,6 +75,8 @@ class Node {
           failRequest(request, new RaftError({ code, groupId: 1, taken: true }));
         } else if (behaviour === "answer") {
           request.reply((writer, v: number) => writer.u32(v), value);
+        } else {
+          void request.connection.close({ drainMs: 0 });
         }
       },
       fail: (error) => failRequest(request, error),

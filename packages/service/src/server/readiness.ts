@@ -88,6 +88,9 @@ function obstacleOf(
     if (pending) {
       return `${name} has not enabled ${pending}`;
     }
+    if (needsUpgrade && group?.wouldReplayOldEntries === true) {
+      return `${name} has not saved its state since the upgrade`;
+    }
   }
   return null;
 }

@@ -137,6 +137,13 @@ export class SnapshotManager {
     waiters.forEach((waiter) => waiter.reject(this.#stopped()));
   }
 
+  /** Whether a restart would replay an entry before `StateMachine.firstReplayableIndex`. */
+  get wouldReplayOldEntries(): boolean {
+    const { catalog, stateMachine } = this.#parts;
+    const savedIndex = Math.max(catalog.newest?.index ?? 0, this.#syncedIndex);
+    return savedIndex < (stateMachine.firstReplayableIndex?.() ?? 0) - 1;
+  }
+
   #isDue(nowMs: number): boolean {
     const { applies, stateMachine } = this.#parts;
     const leastIndex = (stateMachine.firstReplayableIndex?.() ?? 0) - 1;

@@ -61,6 +61,10 @@ export class SnapshotStage implements SnapshotManagerEvents {
     return this.#manager.failures >= MAX_FAILURES && this.#sender?.isStarved === true;
   }
 
+  get wouldReplayOldEntries(): boolean {
+    return this.#manager.wouldReplayOldEntries;
+  }
+
   /** Executes the core's snapshot work. `sequence` identifies the write of the same output, or is 0 if it had none. */
   execute(work: Readonly<SnapshotWork>, sequence: number): void {
     for (const to of work.sends) {
