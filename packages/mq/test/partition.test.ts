@@ -197,12 +197,17 @@ describe("a partition", () => {
     expect(await produce(second)).toBe(1);
   });
 
-  it("rejects messages while a follower's disk is full", async () => {
+  it("rejects messages only while the disks of both followers are full", async () => {
     cluster = await startMqCluster(3, [GROUP_ID], {}, QUICK);
     await produce(batchOf(values("a")));
     const { nodeId } = await cluster.leaderOf(GROUP_ID);
     const codeOfNext = (): Promise<unknown> => codeOf(produce(batchOf(values("b"))));
-    cluster.fullNodes.add((nodeId % 3) + 1);
+    const followerId = (nodeId % 3) + 1;
+    const group = (await cluster.leaderOf(GROUP_ID)).group(GROUP_ID)!;
+    cluster.fullNodes.add(followerId);
+    await expect.poll(() => group.pausedReplicas()).toEqual([followerId]);
+    expect(await codeOfNext()).toBe(1);
+    cluster.fullNodes.add((followerId % 3) + 1);
     await expect.poll(codeOfNext).toBe("DT_MQ_NO_SPACE");
     expect(await trim(1)).toBe(1);
     cluster.fullNodes.clear();
