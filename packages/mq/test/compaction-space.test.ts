@@ -51,13 +51,25 @@ it("starts a pass early when the followers' disks are short", async () => {
   await until(() => state.compacted.endOffset > 60);
 });
 
-it("runs a pass that fits on a quorum", async () => {
-  const { cluster, followerId, state, overwrite, compact, leaveFollowers } = await start();
-  await leaveFollowers(5e6);
-  cluster.spareBytes.set(followerId, 1e9);
+it("runs a pass without a full follower, which keeps its copy until it has space", async () => {
+  const { cluster, followerId, group, state, overwrite, compact } = await start();
+  const follower = cluster.servers.find(({ nodeId }) => nodeId === followerId)!.group(GROUP_ID)!;
+  await until(() => follower.status().appliedIndex === group.status().appliedIndex);
+  cluster.fullNodes.add(followerId);
+  cluster.spareBytes.set(followerId, 0);
+  await until(() => group.pausedReplicas().length > 0);
+  const { lastIndex } = follower.status();
+  await until("the leader has dropped the follower's entries", async () => {
+    await overwrite(30);
+    await compact();
+    return state.retainedIndex > lastIndex + 20;
+  });
   await overwrite(30);
   await compact();
-  expect(state.compacted.endOffset).toBe(90);
+  expect(follower.status().lastIndex).toBe(lastIndex);
+  cluster.fullNodes.clear();
+  const copy = follower.stateMachine as unknown as PartitionState;
+  await until(() => copy.nextOffset === state.nextOffset);
 });
 
 it("writes nothing for a pass that does not fit, and retries it as soon as it does", async () => {

@@ -229,7 +229,7 @@ export class GroupReconciler {
           status: replica.group?.status() ?? null,
           paused: replica.group?.pausedReplicas() ?? [],
           lacksSpace:
-            replica.group?.stateMachine.pausesFullReplicas === true &&
+            replica.group?.stateMachine.deletedBeforeIndex !== undefined &&
             replica.group.isLeader &&
             replica.group.lacksSpace,
         };

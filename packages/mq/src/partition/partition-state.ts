@@ -72,9 +72,9 @@ export class PartitionState implements StateMachine<number> {
     return this.#spareBytes?.();
   }
 
-  /** @internal */
-  get pausesFullReplicas(): boolean {
-    return true;
+  /** Compaction moves messages to later entries, which a paused replica does not get. @internal */
+  deletedBeforeIndex(): number {
+    return this.compacted.lastIndex === 0 ? this.retainedIndex : 0;
   }
 
   get lacksSpace(): boolean {

@@ -127,7 +127,7 @@ export interface Heartbeat {
   readonly isLeaseless?: boolean;
   /** Trailing field. Term of the entry at `leaderCommitIndex`; 0 = unknown. */
   readonly commitTerm?: number;
-  /** Trailing field, set by the host. The `firstRetainedIndex` of the leader's state machine; 0 = unknown. */
+  /** Trailing field, set by the host. The `deletedBeforeIndex` of the leader's state machine; 0 = unknown. */
   readonly retainedIndex?: number;
 }
 

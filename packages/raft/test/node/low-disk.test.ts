@@ -36,7 +36,7 @@ test("an unreachable follower does not count as lacking space", async () => {
 describe("a group that pauses full replicas", () => {
   async function pausing() {
     const cluster = new GroupCluster(3).enableQuiescence();
-    cluster.makeMachine = () => Object.assign(new ListMachine(), { pausesFullReplicas: true });
+    cluster.makeMachine = () => Object.assign(new ListMachine(), { deletedBeforeIndex: () => 0 });
     await cluster.start();
     const leader = await cluster.leader();
     const [first, second] = cluster.nodes.filter(({ id }) => id !== leader.id);

@@ -5,18 +5,23 @@ import { DiskSpace, type HeartbeatReply } from "../message.ts";
 import type { Peer } from "./progress.ts";
 
 /*
- * A group with `CoreConfig.lacksSpace` continues without a follower that is low on disk space, as it does without one that is down.
- * The leader pauses that follower: it sends heartbeats and snapshots, but no entries.
+ * A group with `CoreConfig.space` continues without a follower that is low on disk space, as it does without one that is down.
+ * The leader pauses that follower: it sends heartbeats, but no entries.
  */
+
+/** What the host knows about this node's data. */
+export interface OwnSpace {
+  isLow(): boolean;
+  /** See `StateMachine.deletedBeforeIndex`. */
+  deletedBeforeIndex(): number;
+}
 
 /** Leader: records a follower's report, and pauses or resumes followers. */
 export function noteSpace(s: CoreState, peer: Peer, reply: HeartbeatReply): void {
-  const { diskSpace, spareBytes = 0 } = reply;
+  const { diskSpace } = reply;
   const wasLow = peer.isLow;
   peer.isLow = diskSpace === DiskSpace.low || diskSpace === DiskSpace.fullAndLow;
-  // A report of 1 means none, and 0 means unknown.
-  const assumed = spareBytes > 0 || peer.isLow ? 0 : Infinity;
-  peer.spareBytes = spareBytes > 1 ? spareBytes : assumed;
+  peer.spaceReports = Math.min(2, peer.spaceReports + 1);
   if (wasLow || peer.isLow) {
     pauseFollowers(s);
   }
@@ -41,7 +46,7 @@ function pauseFollowers(s: CoreState): void {
 /** Leader: whether the responsive members with space are a quorum. */
 export function hasSpaceQuorum(s: CoreState): boolean {
   const { peers, scratch } = s;
-  const own = Number(s.config.lacksSpace?.() !== true);
+  const own = Number(s.config.space?.isLow() !== true);
   for (let i = 0; i < peers.length; i++) {
     const peer = peers[i] as Peer;
     scratch[i] = Number(isAvailable(s, peer) && !peer.isLow);
@@ -49,14 +54,15 @@ export function hasSpaceQuorum(s: CoreState): boolean {
   return reachedByQuorum(s, own) === 1;
 }
 
-/** Leader: the spare space that enough followers have to form a quorum with it. */
-export function quorumSpareBytes(s: CoreState): number {
-  const { peers, scratch } = s;
-  for (let i = 0; i < peers.length; i++) {
-    const peer = peers[i] as Peer;
-    scratch[i] = isAvailable(s, peer) ? peer.spareBytes : 0;
-  }
-  return reachedByQuorum(s, Infinity);
+/**
+ * Leader: whether a snapshot may replace this follower's log now. A paused follower could not refill its log, so it keeps every entry
+ * that is not deleted. The first report of a follower may predate the check of its disk.
+ */
+export function mayReplaceLog({ config: { space } }: CoreState, peer: Peer): boolean {
+  return (
+    space === undefined ||
+    (peer.spaceReports > 1 && (!peer.isPaused || peer.nextIndex <= space.deletedBeforeIndex()))
+  );
 }
 
 /** The leader can acquire a witness when it needs one. */

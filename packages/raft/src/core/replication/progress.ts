@@ -93,7 +93,8 @@ export class Peer {
   applyMs = 0;
   /** It reported that it is low on disk space. These three fields belong to low-space.ts. */
   isLow = false;
-  spareBytes: number = Infinity;
+  /** Counts its reports, up to 2. */
+  spaceReports = 0;
   /** It gets no entries. */
   isPaused = false;
   /** The highest feature level that it reported in this term. */
@@ -131,7 +132,7 @@ export class Peer {
     this.sinceMs = -1;
     this.applyMs = 0;
     this.isLow = false;
-    this.spareBytes = Infinity;
+    this.spaceReports = 0;
     this.isPaused = false;
     this.maxLevel = 0;
     this.inflight.clear();
@@ -155,6 +156,7 @@ export class Peer {
     const nextIndex = this.matchIndex === 0 ? this.nextIndex : this.matchIndex + 1;
     this.matchIndex = 0;
     this.sentCommitIndex = 0;
+    this.spaceReports = 0;
     if (this.state !== ProgressState.snapshot) {
       this.becomeProbe(nextIndex);
     }
@@ -231,7 +233,7 @@ export class Peer {
     copy.sinceMs = this.sinceMs;
     copy.applyMs = this.applyMs;
     copy.isLow = this.isLow;
-    copy.spareBytes = this.spareBytes;
+    copy.spaceReports = this.spaceReports;
     copy.isPaused = this.isPaused;
     copy.maxLevel = this.maxLevel;
     copy.voteLevel = this.voteLevel;

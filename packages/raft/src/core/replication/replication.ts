@@ -4,6 +4,7 @@ import { nextAfterRejection } from "./conflict-hint.ts";
 import type { CoreState } from "../core-state.ts";
 import { coverClock } from "../read/freshness.ts";
 import { commitTermOf } from "./heard-commit.ts";
+import { mayReplaceLog } from "./low-space.ts";
 import { type AppendReply, MessageKind } from "../message.ts";
 import { type Peer, ProgressState } from "./progress.ts";
 import { sendHeartbeat } from "../read/remote-reads.ts";
@@ -194,6 +195,12 @@ function probe(s: CoreState, peer: Peer): void {
 }
 
 function needsSnapshot(s: CoreState, peer: Peer): void {
+  if (!mayReplaceLog(s, peer)) {
+    // The next heartbeat reply repeats the decision.
+    peer.becomeProbe(peer.nextIndex);
+    peer.isProbeSent = true;
+    return;
+  }
   peer.becomeSnapshot();
   s.out.snapshots().sends.push(peer.id);
 }

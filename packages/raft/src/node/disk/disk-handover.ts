@@ -4,6 +4,7 @@ import { InputKind } from "../../core/input.ts";
 import { DiskSpace, type Heartbeat, type HeartbeatReply, type NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
+import type { OwnSpace } from "../../core/replication/low-space.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import type { Logger } from "../logger.ts";
 import { ApplyLatency } from "./apply-latency.ts";
@@ -41,12 +42,7 @@ export interface DiskHandoverParts {
   readonly tasks: MachineTasks | null;
   readonly stateMachine: Pick<
     StateMachine,
-    | "lacksSpace"
-    | "spareBytes"
-    | "outvotedIndex"
-    | "blockedEntry"
-    | "pausesFullReplicas"
-    | "firstRetainedIndex"
+    "lacksSpace" | "spareBytes" | "outvotedIndex" | "blockedEntry" | "deletedBeforeIndex"
   >;
   readonly logger: Logger;
   readonly nowMs: () => number;
@@ -54,6 +50,12 @@ export interface DiskHandoverParts {
   readonly loopDelayMs: () => number;
   /** See `RunningCalls.hasStuckRetry`. */
   readonly hasStuckRetry: () => boolean;
+}
+
+/** Undefined for a state machine whose group pauses no follower. */
+export function ownSpaceOf(machine: DiskHandoverParts["stateMachine"]): OwnSpace | undefined {
+  const deletedBeforeIndex = machine.deletedBeforeIndex?.bind(machine);
+  return deletedBeforeIndex && { isLow: () => machine.lacksSpace === true, deletedBeforeIndex };
 }
 
 /** How to handle new writes. */
@@ -153,9 +155,9 @@ export class DiskHandover {
 
   /** See `RaftGroup.spareBytes`. */
   get spareBytes(): number {
-    const { core, stateMachine, nowMs } = this.#parts;
+    const { stateMachine, nowMs } = this.#parts;
     const own = stateMachine.spareBytes ?? (stateMachine.lacksSpace === true ? 0 : Infinity);
-    return Math.min(own, Math.max(this.#peers.spareBytes(nowMs()), core.quorumSpareBytes()));
+    return Math.min(own, this.#peers.spareBytes(nowMs()));
   }
 
   /** Whether a follower would give leadership back because of its disk or state machine. */
@@ -207,10 +209,8 @@ export class DiskHandover {
 
   /** Tells followers which entries they may delete. */
   withRetention(heartbeat: Heartbeat): Heartbeat {
-    const { stateMachine } = this.#parts;
-    return stateMachine.pausesFullReplicas === true
-      ? { ...heartbeat, retainedIndex: stateMachine.firstRetainedIndex?.() ?? 0 }
-      : heartbeat;
+    const retainedIndex = this.#parts.stateMachine.deletedBeforeIndex?.() ?? 0;
+    return retainedIndex > 0 ? { ...heartbeat, retainedIndex } : heartbeat;
   }
 
   onHeartbeat({ term, retainedIndex = 0 }: Heartbeat): void {
@@ -281,7 +281,7 @@ export class DiskHandover {
   #mustHandOver(): boolean {
     const { core, stateMachine } = this.#parts;
     return (
-      stateMachine.pausesFullReplicas === true &&
+      stateMachine.deletedBeforeIndex !== undefined &&
       stateMachine.lacksSpace === true &&
       core.hasSpaceQuorum()
     );

@@ -47,11 +47,11 @@ export class DiskPeers {
     this.#disks.set(from, { heardMs: nowMs, space, isLow, writeMs: diskWriteMs ?? 0, spareBytes });
   }
 
-  /** The lowest spare space that a follower recently reported, or Infinity. */
+  /** The lowest spare space that a follower recently reported, or Infinity. Paused followers do not count. */
   spareBytes(nowMs: number): number {
     let lowest = Infinity;
-    for (const { heardMs, spareBytes } of this.#disks.values()) {
-      if (nowMs - heardMs < this.#freshMs()) {
+    for (const [id, { heardMs, spareBytes }] of this.#disks) {
+      if (nowMs - heardMs < this.#freshMs() && !this.#core.isPaused(id)) {
         lowest = Math.min(lowest, spareBytes);
       }
     }
@@ -120,14 +120,13 @@ export class DiskPeers {
     const freshMs = this.#freshMs();
     const { voters, nextVoters } = this.#core.configuration;
     const eligible = nextVoters.length > 0 ? nextVoters : voters;
-    const paused = this.#core.paused();
     const [best] = this.#core
       .progress()
       .toSorted((a, b) => b.matchIndex - a.matchIndex)
       .filter(({ id, state }) => {
         const disk = this.#disks.get(id);
         const isHeard = disk !== undefined && nowMs - disk.heardMs < freshMs;
-        const hasLog = state !== ProgressState.snapshot && !paused.includes(id);
+        const hasLog = state !== ProgressState.snapshot && !this.#core.isPaused(id);
         return isHeard && hasLog && eligible.includes(id) && isFit(disk, id);
       });
     return best?.id ?? 0;
