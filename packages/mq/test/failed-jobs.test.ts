@@ -100,6 +100,42 @@ test("a failed job frees its key and its unique id, and its retry obeys both", a
   expect(await finish()).toEqual([0]);
 });
 
+test.each([
+  [{ id: "a", unique: "ignore" }, 0],
+  [{ id: "a", unique: "replace" }, 0],
+  [{ id: "a" }, HOUR_MS],
+] as const)(
+  "the id of %o names a failed job only until a newer job has it",
+  async (options, waitMs) => {
+    const kit = await startQueue();
+    const { queue, take, settle, finish } = kit;
+    const first = await queue.send("old", options);
+    const running = await take();
+    expect(await queue.send("copy", options)).toMatchObject({ outcome: "ignored" });
+    pass(1000);
+    await settle(running, { error: "down" });
+    expect(await queue.get("a")).toMatchObject({ state: "failed", value: "old" });
+    pass(waitMs);
+    await queue.send("new", options);
+    expect(await finish()).toEqual([2]);
+    expect([await queue.get("a"), await queue.retry("a"), await queue.remove("a")]).toEqual([
+      null,
+      false,
+      false,
+    ]);
+    expect(await queue.list("failed")).toMatchObject({ jobs: [{ value: "old" }] });
+    expect(await queue.retry(first)).toBe(true);
+  },
+);
+
+test("a failed job keeps an id without unique, and a repetition returns that job", async () => {
+  const kit = await startQueue();
+  const first = await kit.queue.send("old", { id: "a" });
+  await fail(kit);
+  expect(await kit.queue.send("copy", { id: "a" })).toEqual({ ...first, outcome: "ignored" });
+  expect(await kit.queue.retry("a")).toBe(true);
+});
+
 test("a failed debounced job is not retried after a later version", async () => {
   const kit = await startQueue();
   const first = await kit.queue.send("old", { id: "a", unique: "debounce" });

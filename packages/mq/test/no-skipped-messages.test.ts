@@ -70,7 +70,7 @@ describe("with commitEveryMs: 0", () => {
     const member = numbers.group("g", { commitEveryMs: 0 });
     for await (const { value } of member) {
       if (value === 2) {
-        await member.raw.commit();
+        await member.commit();
       } else if (value === 3) {
         await (where === "inside" ? member.close() : null);
         break;

@@ -231,7 +231,7 @@ export const METRICS = {
     define(
       "dt_mq_queue_jobs",
       "gauge",
-      "Unfinished jobs of a work queue, by state: unread, delayed, running or retrying.",
+      "Unfinished jobs of a work queue, by state: unread, delayed, running or retrying. A delayed job can count as unread until a worker has reached it.",
       "topic",
       "partition",
       "queue",

@@ -10,7 +10,7 @@ export const JobHeader = {
   deliverTo: "deliver-to",
   /** A queue can be restricted to messages with certain tags. */
   tag: "tag",
-  /** A message is skipped if its id was seen recently. */
+  /** A message is skipped if its id was seen recently. An empty value is no id. */
   id: "message-id",
   /** Identifies one failure. Two messages are duplicates only if this header is equal too. */
   deadLetterId: "dead-letter-id",
@@ -121,7 +121,8 @@ export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): Job
       }
     }
   });
-  const [deliverAt, deliverTo, tag, id, deadLetterId, priority, unique, deadFrom] = values;
+  const [deliverAt, deliverTo, tag, givenId, deadLetterId, priority, unique, deadFrom] = values;
+  const id = givenId?.length === 0 ? undefined : givenId;
   let idHash = id === undefined ? null : hashOf(id);
   let retryOf: string | undefined;
   if (idHash !== null && deadLetterId !== undefined) {

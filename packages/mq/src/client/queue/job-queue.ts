@@ -222,7 +222,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /**
    * Returns a job in any state, or null. A completed or canceled job needs the setting `keepFinishedMs`. An id names the oldest
-   * unfinished job that has it, or else the one that finished last.
+   * unfinished job that has it, or else the newest one. A failed job whose id was used again has only its position.
    */
   async get(job: JobRef | string): Promise<Info | null> {
     let found = await this.#withRef(job, (ref) => this.#find(ref));

@@ -1,7 +1,11 @@
 import { is } from "@dt/codec/internal";
 import { checker } from "../../errors.ts";
 import type { Consumer } from "../consumer/consumer.ts";
-import { GroupConsumer, type RunOptions } from "../consumer/group-consumer.ts";
+import {
+  GroupConsumer,
+  type RejectedPosition,
+  type RunOptions,
+} from "../consumer/group-consumer.ts";
 import { markLoop } from "../consumer/loop-context.ts";
 import type { UnreadableError } from "../consumer/read-messages.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
@@ -36,7 +40,7 @@ const HANDLER = { handler: is.func };
 export class TopicReader<T, R extends Consumer | GroupConsumer = GroupConsumer>
   implements AsyncIterable<TypedMessage<T>>, AsyncDisposable
 {
-  /** The underlying reader, for `open`, `pause`, `seek`, `positions` and `commit`. */
+  /** The underlying reader, for `open`, `pause`, `seek` and `positions`. */
   readonly raw: R;
   readonly #decoder: Decoder<T>;
   readonly #onUnreadable: OnUnreadable | null;
@@ -82,6 +86,11 @@ export class TopicReader<T, R extends Consumer | GroupConsumer = GroupConsumer>
         await handler(typed);
       }
     }, options);
+  }
+
+  /** Commits the processed offsets of a group's member, like `GroupConsumer.commit`. */
+  commit(this: TopicReader<T, GroupConsumer>): Promise<RejectedPosition[]> {
+    return this.raw.commit();
   }
 
   /** Closes the underlying reader. */

@@ -17,8 +17,8 @@ export interface JobOptions {
   /** Queues that filter on other tags skip the job. */
   readonly tag?: string;
   /**
-   * A deduplication id. Queues skip the job if they have seen the same id within an hour. Each partition
-   * remembers its own ids. The header is `message-id`.
+   * A deduplication id, which must not be empty. Queues skip the job if they have seen the same id within an hour, even if
+   * that job has failed. Removing a job frees its id. Each partition remembers its own ids. The header is `message-id`.
    */
   readonly id?: string;
 }
@@ -30,7 +30,10 @@ const DEFAULTS: { readonly [K in keyof JobOptions]-?: Required<JobOptions>[K] | 
 };
 
 const HEADER = is.nullable(is.matching("a string", isBytesInput));
-const RULES = { delayMs: is.nullable(is.integer(0, MAX_PAUSE_MS)), tag: HEADER, id: HEADER };
+const ID = is.nullable(
+  is.matching("a non-empty string", (id: unknown) => isBytesInput(id) && id.length > 0),
+);
+const RULES = { delayMs: is.nullable(is.integer(0, MAX_PAUSE_MS)), tag: HEADER, id: ID };
 
 /** Returns the message with headers that carry the job options. Throws DT_MQ_OPTIONS. */
 export function asJob(input: MessageInput, options: JobOptions): Message {

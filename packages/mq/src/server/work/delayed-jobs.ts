@@ -1,6 +1,7 @@
 import { RaftError } from "@dt/raft";
 import { offsetsOf } from "../../partition/delayed-range.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";
+import type { JobMessage } from "./work-plan.ts";
 
 /** With more delayed jobs, the count stays an estimate. */
 const MAX_JOBS = 250_000;
@@ -22,6 +23,8 @@ export class DelayedJobs {
   readonly #dueMs = new Map<number, number>();
   readonly #release: NodeJS.Timeout;
   #endOffset = 0;
+  /** The offset of the last message with an id or for a single queue. */
+  #lastConditional = -1;
 
   private constructor(queue: WorkQueue) {
     this.#queue = queue;
@@ -56,6 +59,20 @@ export class DelayedJobs {
       this.#endOffset = Math.max(this.#endOffset, next ?? endOffset);
     }
     return this.#endOffset >= endOffset;
+  }
+
+  /** Call for each message that `update` reads. */
+  see({ offset, headers }: JobMessage): void {
+    if (headers.idHash !== null || headers.deliverTo !== undefined) {
+      this.#lastConditional = Math.max(this.#lastConditional, offset);
+    }
+  }
+
+  /** Whether some unread messages may turn out to be no jobs of the queue. */
+  maySkip(startOffset: number, endOffset: number): boolean {
+    const { nextOffset, hasWorker, tags } = this.#queue;
+    const last = hasWorker && tags.length > 0 ? endOffset - 1 : this.#lastConditional;
+    return last >= Math.max(nextOffset, startOffset);
   }
 
   /** The number of unread jobs that are not due, less the number of jobs in ranges that are. */

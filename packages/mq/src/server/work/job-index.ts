@@ -5,10 +5,13 @@
 // A cancellation removes the job from the open jobs or from its range. For an unread job it stores the offset until the
 // queue passes it.
 import { crc32 } from "node:zlib";
+import type { JobHeaders } from "../../batch/job-headers.ts";
 import type { JobRequest } from "../../command/work.ts";
 import { BLOCK_MESSAGES } from "../../partition/job-notes.ts";
 import { WORD_BITS } from "../../partition/offset-set.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
+import { isRepetition } from "../../partition/seen-ids.ts";
+import { takesTag } from "../../partition/work-queues.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { pace } from "../resources.ts";
 import { BatchFinder } from "./open-batch.ts";
@@ -22,8 +25,15 @@ const KEPT_MS = 600_000;
 const MESSAGE_BYTES = 256;
 /** A lookup stops at this many messages, which must fit into one log entry. */
 const MAX_FOUND = 10_000;
+/** How far back `findOriginals` searches, because a send waits for it. */
+const MAX_ORIGINAL_BLOCKS = 100;
 
 let blockCount = 0;
+
+interface FoundMessage extends JobMessage {
+  /** When the leader appended it. */
+  readonly stampMs: number;
+}
 
 /** The checksums of the ids of consecutive messages. */
 interface Block {
@@ -56,25 +66,93 @@ export class JobIndex {
     );
   }
 
-  /** Returns the last message with the id that is a failed job or in the queue's history, or null. */
+  /** Returns the last message with the id that is a failed job or in the queue's history, or null. A later job takes the id from a failed one. */
   async findFinished({ queue, id }: JobRequest): Promise<JobMessage | null> {
-    const control = this.#state.queues.all.get(queue)?.control ?? null;
-    if (control === null) {
+    const stored = this.#state.queues.all.get(queue);
+    if (stored === undefined || stored.control === null) {
       return null;
     }
-    const { failed, notes } = control;
+    const { failed, notes } = stored.control;
     const isFinished = ({ offset }: JobMessage): boolean =>
       notes.finished.all.has(offset) || failed.get(offset) !== undefined;
     const blocks = (): number[] =>
       [...new Set([...notes.finished.blocks, ...failed.blocks.keys()])].toSorted((a, b) => b - a);
     const messages = await this.#search(id, blocks, (found) => found.some(isFinished));
-    return messages.findLast(isFinished) ?? null;
+    const last = messages.findLast(isFinished) ?? null;
+    const failure = last === null ? undefined : failed.get(last.offset);
+    if (last === null || failure === undefined) {
+      return last;
+    }
+    const isLaterJob = (later: FoundMessage): boolean =>
+      later.headers.deliverTo === undefined &&
+      takesTag(stored.hasWorker ? stored.tags : null, later.headers.tag) &&
+      !wasIgnored(later, last.headers, failure.timeMs);
+    return (await this.#hasAfter(id, last.offset, isLaterJob)) ? null : last;
+  }
+
+  /** Maps repetitions of an id without `unique` to the offsets of the jobs that they repeat. One whose job is not found maps to itself. */
+  findOriginals(queue: string, repetitions: readonly number[]): Promise<Map<number, number>> {
+    return this.#inTurn(async () => {
+      const stored = this.#state.queues.all.get(queue);
+      const ids = new Map<number, string | null>();
+      const checksums = new Set<number>();
+      for (const offset of repetitions.toSorted((a, b) => a - b)) {
+        const batch = await this.#finder.find(offset);
+        ids.set(offset, batch?.headersOf(offset).idHash ?? null);
+        checksums.add(checksumOf(batch?.idOf(offset) ?? Buffer.alloc(0)));
+        await pace(MESSAGE_BYTES);
+      }
+      const missing = new Set(
+        [...ids.values()].filter((id) => id !== null && stored?.ids.all.has(id)),
+      );
+      const originals = new Map<string | null, number>();
+      const endOffset = Math.max(...repetitions);
+      const last = Math.floor(endOffset / BLOCK_MESSAGES);
+      const first = Math.max(
+        last - MAX_ORIGINAL_BLOCKS,
+        Math.floor(this.#state.startOffset / BLOCK_MESSAGES),
+      );
+      for (let number = last; number >= first && missing.size > 0; number--) {
+        const base = number * BLOCK_MESSAGES;
+        const block = this.#blockOf(number);
+        await this.#fill(block, base, Math.min(endOffset, base + BLOCK_MESSAGES));
+        for (const [at, checksum] of block.checksums.entries()) {
+          const offset = base + at;
+          if (
+            checksums.has(checksum) &&
+            stored?.control?.notes.duplicate.all.has(offset) !== true
+          ) {
+            const headers = (await this.#finder.find(offset))?.headersOf(offset);
+            const id = headers?.unique === undefined ? (headers?.idHash ?? null) : null;
+            // The queue remembers the timestamp of the message that it has accepted.
+            if (
+              id !== null &&
+              stored?.ids.all.get(id) === headers?.timestampMs &&
+              missing.delete(id)
+            ) {
+              originals.set(id, offset);
+            }
+          }
+        }
+        await pace(BLOCK_MESSAGES * MESSAGE_BYTES);
+      }
+      return new Map(
+        Array.from(ids, ([offset, id]) => [offset, Math.min(offset, originals.get(id) ?? offset)]),
+      );
+    });
   }
 
   /** Whether a unique job with the id follows the offset, in any state. */
-  async hasUniqueAfter(id: Uint8Array, after: number): Promise<boolean> {
-    const isLater = ({ offset, headers }: JobMessage): boolean =>
-      offset > after && headers.unique !== undefined;
+  hasUniqueAfter(id: Uint8Array, after: number): Promise<boolean> {
+    return this.#hasAfter(id, after, ({ headers }) => headers.unique !== undefined);
+  }
+
+  async #hasAfter(
+    id: Uint8Array,
+    after: number,
+    matches: (message: FoundMessage) => boolean,
+  ): Promise<boolean> {
+    const isLater = (message: FoundMessage): boolean => message.offset > after && matches(message);
     const blocks = (): number[] => {
       const first = Math.floor(Math.max(after, this.#state.startOffset) / BLOCK_MESSAGES);
       const length = Math.ceil(this.#state.nextOffset / BLOCK_MESSAGES) - first;
@@ -86,11 +164,11 @@ export class JobIndex {
   #search(
     id: Uint8Array,
     blocks: () => number[],
-    isEnough: (found: JobMessage[]) => boolean,
-  ): Promise<JobMessage[]> {
+    isEnough: (found: FoundMessage[]) => boolean,
+  ): Promise<FoundMessage[]> {
     return this.#inTurn(async () => {
       const checksum = checksumOf(id);
-      const found: JobMessage[] = [];
+      const found: FoundMessage[] = [];
       const endOffset = this.#state.nextOffset;
       for (const number of blocks()) {
         const base = number * BLOCK_MESSAGES;
@@ -103,7 +181,7 @@ export class JobIndex {
           const offset = base + at;
           const batch = offset < blockEnd ? await this.#finder.find(offset) : null;
           if (batch?.idOf(offset)?.equals(id) === true) {
-            found.push({ offset, headers: batch.headersOf(offset) });
+            found.push({ offset, headers: batch.headersOf(offset), stampMs: batch.stampMs });
           }
         }
         if (isEnough(found)) {
@@ -177,6 +255,13 @@ export class JobIndex {
       await pace(Math.max(0, end - first) * MESSAGE_BYTES);
     }
   }
+}
+
+/** Whether a job that was unfinished until `endMs` has made its queue ignore a later message with its id. */
+function wasIgnored({ headers, stampMs }: FoundMessage, job: JobHeaders, endMs: number): boolean {
+  return headers.unique === undefined
+    ? job.unique === undefined && isRepetition(job.timestampMs, headers.timestampMs)
+    : job.unique !== undefined && headers.unique !== "debounce" && stampMs < endMs;
 }
 
 /** Never 0, which stands for a message without an id. */
