@@ -33,6 +33,13 @@ export function wholeNumber(text: string): number {
   return value;
 }
 
+export function nonEmptyText(text: string): string {
+  if (text === "") {
+    throw new InvalidArgumentError("Expected a non-empty text.");
+  }
+  return text;
+}
+
 function parsePositive(text: string, problem: string): number {
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value < 1) {

@@ -64,6 +64,14 @@ it("looks up and removes a job, and lists and retries a dead letter", async () =
   expect((await dt(["queue", "list", "mail"])).stdout).toMatch(/^q +1 +0 +0$/mu);
 });
 
+it.each([["produce"], ["job", "add", "--queue", "q"]])(
+  "%s rejects an empty id",
+  async (...command) => {
+    const { code, stderr } = await dt([...command, "mail", "text", "--id", ""]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining("non-empty")]);
+  },
+);
+
 it("keeps the jobs that have used their attempts, and retries and removes them", async () => {
   await dt(["topic", "create", "cards"]);
   const job = (verb: string, ...rest: string[]) =>

@@ -8,7 +8,7 @@ import {
 } from "@dt/mq/internal";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { parsePause, timestampOf } from "../amount.ts";
-import { appendPair, positiveInteger } from "../arguments.ts";
+import { appendPair, nonEmptyText, positiveInteger } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { noJob, usageError } from "../cli-error.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
@@ -61,7 +61,7 @@ export function registerJobControl(job: Command, context: CliContext): void {
   withJobFlags(command("add"))
     .description("send a job, and print its position")
     .argument("<value>", "the job's data")
-    .option("--id <text>", "job id")
+    .option("--id <text>", "job id", nonEmptyText)
     .addOption(
       new Option("--unique <policy>", "what to do while a job with this id is unfinished").choices(
         UNIQUE_POLICIES,

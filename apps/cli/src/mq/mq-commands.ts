@@ -10,7 +10,7 @@ import { registerScheduleCommands } from "./schedule-commands.ts";
 import { registerConsumerGroupCommands } from "./group-commands.ts";
 import { registerTopicCommands } from "./topic-commands.ts";
 import { outputOption } from "../output.ts";
-import { positiveInteger, wholeNumber, appendPair } from "../arguments.ts";
+import { nonEmptyText, positiveInteger, wholeNumber, appendPair } from "../arguments.ts";
 import { notes } from "../help-notes.ts";
 
 export function registerMqCommands(program: Command, context: CliContext): void {
@@ -59,6 +59,7 @@ export function registerMqCommands(program: Command, context: CliContext): void 
     .option(
       "--id <text>",
       "deduplication id of a single message; work queues accept each id once within an hour",
+      nonEmptyText,
     )
     .option("--compression <name>", "none, gzip or zstd", "none")
     .addOption(outputOption(["table", "json"], "table"))
