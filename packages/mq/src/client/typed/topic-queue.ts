@@ -1,7 +1,7 @@
 import { is } from "@dt/codec/internal";
 import { JobHeader } from "../../batch/job-headers.ts";
 import { MAX_OFFSETS } from "../../command/queue.ts";
-import type { Delivery } from "../../delivery.ts";
+import type { Delivery, StoredJob } from "../../delivery.ts";
 import { checker, MqError } from "../../errors.ts";
 import { required } from "../../required.ts";
 import type { AsJson } from "../json-value.ts";
@@ -63,7 +63,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<
 
   /**
    * Sends a job, like `Topic.send`. It creates the queue, so that the job waits for the first worker.
-   * For a job with an id, it rejects with DT_RAFT_OUTCOME_UNKNOWN if it cannot tell the outcome.
+   * It rejects with DT_RAFT_OUTCOME_UNKNOWN if the job is stored, but its partition does not tell the outcome.
    */
   async send(value: In, options: QueueSendOptions = {}): Promise<SentJob> {
     checker.check({ options }, { options: is.object });
@@ -79,7 +79,7 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<
     const messages = jobs.map((job) => this.#toMessage(job));
     const needs = jobs.reduce<Needs>(
       (most, job) => Math.max(most, needsOf(job)) as Needs,
-      messages.some(hasId) ? Needs.index : Needs.queue,
+      messages.some(hasId) ? Needs.ids : Needs.queue,
     );
     const queue = this.#queueSender();
     const sender = this.#topic.sender();
@@ -129,12 +129,10 @@ export class TopicQueue<In, Out = In, Result = void> extends JobQueue<
           return [];
         }
         const message = required(messages[at], "the message of a delivery");
-        if (!queue.accepts(message.headers?.[JobHeader.tag])) {
-          return Promise.resolve(sentJob(result.value, "ignored"));
-        }
-        return hasId(message)
-          ? queue.outcomeOf(result.value)
-          : Promise.resolve(sentJob(result.value, "added"));
+        const late = queue.confirm(result.value, hasId(message) ? Needs.ids : Needs.queue);
+        return late === null
+          ? outcomeOf(queue, message, result.value)
+          : late.then(() => outcomeOf(queue, message, result.value));
       }),
     );
     outcomes.then(release, release);
@@ -166,6 +164,13 @@ interface Sent {
   readonly deliveries: readonly PromiseSettledResult<Delivery>[];
   /** One for each stored message. */
   readonly outcomes: Promise<SentJob[]>;
+}
+
+function outcomeOf(queue: QueueSender, message: Message, job: StoredJob): Promise<SentJob> {
+  if (!queue.accepts(message.headers?.[JobHeader.tag])) {
+    return Promise.resolve(sentJob(job, "ignored"));
+  }
+  return hasId(message) ? queue.outcomeOf(job) : Promise.resolve(sentJob(job, "added"));
 }
 
 function hasId({ headers }: Message): boolean {

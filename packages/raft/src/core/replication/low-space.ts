@@ -9,13 +9,6 @@ import type { Peer } from "./progress.ts";
  * The leader pauses that follower: it sends heartbeats, but no entries.
  */
 
-/** What the host knows about this node's data. */
-export interface OwnSpace {
-  isLow(): boolean;
-  /** See `StateMachine.deletedBeforeIndex`. */
-  deletedBeforeIndex(): number;
-}
-
 /** Leader: records a follower's report, and pauses or resumes followers. */
 export function noteSpace(s: CoreState, peer: Peer, reply: HeartbeatReply): void {
   const { diskSpace } = reply;

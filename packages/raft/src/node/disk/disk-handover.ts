@@ -1,10 +1,10 @@
 // Hot path: `decide`, per turn.
+import type { OwnSpace } from "../../core/core-state.ts";
 import { STALLED_MS } from "../../core/election/succession.ts";
 import { InputKind } from "../../core/input.ts";
 import { DiskSpace, type Heartbeat, type HeartbeatReply, type NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
-import type { OwnSpace } from "../../core/replication/low-space.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import type { Logger } from "../logger.ts";
 import { ApplyLatency } from "./apply-latency.ts";
@@ -52,7 +52,7 @@ export interface DiskHandoverParts {
   readonly hasStuckRetry: () => boolean;
 }
 
-/** Undefined for a state machine whose group pauses no follower. */
+/** Undefined for a state machine whose group pauses no follower. @internal */
 export function ownSpaceOf(machine: DiskHandoverParts["stateMachine"]): OwnSpace | undefined {
   const deletedBeforeIndex = machine.deletedBeforeIndex?.bind(machine);
   return deletedBeforeIndex && { isLow: () => machine.lacksSpace === true, deletedBeforeIndex };
