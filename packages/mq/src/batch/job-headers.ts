@@ -146,11 +146,6 @@ export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): Job
   };
 }
 
-/** Stands for a message's id among the messages with its tag. Without a tag, it is `idHash`. */
-export function taggedIdHash({ idHash, tag }: Pick<JobHeaders, "idHash" | "tag">): string | null {
-  return idHash === null || tag === null ? idHash : hashOf(Buffer.from(idHash + tag));
-}
-
 function hashOf(id: Buffer): string {
   return hash("sha256", id, "base64url").slice(0, 22);
 }

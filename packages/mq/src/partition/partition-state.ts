@@ -74,7 +74,7 @@ export class PartitionState implements StateMachine<number> {
 
   /** Compaction moves messages to later entries, which a paused replica does not get. @internal */
   deletedBeforeIndex(): number {
-    return this.compacted.lastIndex === 0 ? this.retainedIndex : 0;
+    return this.startOffset >= this.compacted.endOffset ? this.retainedIndex : 0;
   }
 
   get lacksSpace(): boolean {

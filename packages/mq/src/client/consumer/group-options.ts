@@ -27,7 +27,7 @@ export interface GroupConsumerOptions {
   readonly sessionTimeoutMs?: number;
   /**
    * The auto-commit interval. With 0, only `commit()` commits processed messages: neither a rebalance nor `close()` does.
-   * `onRevoked` runs before both, and can call it. Default 1000.
+   * `onRevoked` runs before both, and can call it. A message counts as processed once the loop asks for the next one. Default 1000.
    */
   readonly commitEveryMs?: number;
   /**

@@ -18,7 +18,8 @@ export interface JobOptions {
   readonly tag?: string;
   /**
    * A deduplication id, which must not be empty. Queues skip the job if they have seen the same id within an hour, even if
-   * that job has failed. Removing a job frees its id. Each partition remembers its own ids. The header is `message-id`.
+   * that job has failed. Removing a job frees its id. Each partition remembers its own ids. Before a queue's first worker,
+   * an id counts across all tags. The header is `message-id`.
    */
   readonly id?: string;
 }

@@ -5,7 +5,7 @@
 // A cancellation removes the job from the open jobs or from its range. For an unread job it stores the offset until the
 // queue passes it.
 import { crc32 } from "node:zlib";
-import { taggedIdHash, type JobHeaders } from "../../batch/job-headers.ts";
+import type { JobHeaders } from "../../batch/job-headers.ts";
 import type { JobRequest } from "../../command/work.ts";
 import { BLOCK_MESSAGES } from "../../partition/job-notes.ts";
 import { WORD_BITS } from "../../partition/offset-set.ts";
@@ -94,22 +94,17 @@ export class JobIndex {
   findOriginals(queue: string, repetitions: readonly number[]): Promise<Map<number, number>> {
     return this.#inTurn(async () => {
       const stored = this.#state.queues.all.get(queue);
-      // See `WorkPlan.#idKeys`.
-      const keyOf = (headers: JobHeaders | undefined): string | null =>
-        headers === undefined
-          ? null
-          : ([headers.idHash, taggedIdHash(headers)].find(
-              (key) => key !== null && stored?.ids.all.has(key),
-            ) ?? null);
       const ids = new Map<number, string | null>();
       const checksums = new Set<number>();
       for (const offset of repetitions.toSorted((a, b) => a - b)) {
         const batch = await this.#finder.find(offset);
-        ids.set(offset, keyOf(batch?.headersOf(offset)));
+        ids.set(offset, batch?.headersOf(offset).idHash ?? null);
         checksums.add(checksumOf(batch?.idOf(offset) ?? Buffer.alloc(0)));
         await pace(MESSAGE_BYTES);
       }
-      const missing = new Set([...ids.values()].filter((id) => id !== null));
+      const missing = new Set(
+        [...ids.values()].filter((id) => id !== null && stored?.ids.all.has(id)),
+      );
       const originals = new Map<string | null, number>();
       const endOffset = Math.max(...repetitions);
       const last = Math.floor(endOffset / BLOCK_MESSAGES);
@@ -128,7 +123,7 @@ export class JobIndex {
             stored?.control?.notes.duplicate.all.has(offset) !== true
           ) {
             const headers = (await this.#finder.find(offset))?.headersOf(offset);
-            const id = headers?.unique === undefined ? keyOf(headers) : null;
+            const id = headers?.unique === undefined ? (headers?.idHash ?? null) : null;
             // The queue remembers the timestamp of the message that it has accepted.
             if (
               id !== null &&
