@@ -62,9 +62,15 @@ export async function saveRunning(
       if (error instanceof RpcError && error.remoteCode === "DT_RAFT_INCOMPLETE") {
         throw asGroupRejection(error);
       }
-      if (error instanceof RpcError && error.remoteCode === "DT_RAFT_NOT_LEADER") {
+      if (
+        error instanceof RpcError &&
+        (error.remoteCode === "DT_RAFT_NOT_LEADER" || error.code === "DT_RPC_CONNECT")
+      ) {
         const leaderless = [
-          { groupId: group.groupId, reason: "it has no leader; see dt cluster groups" },
+          {
+            groupId: group.groupId,
+            reason: "no leader of it can be reached; see dt cluster groups",
+          },
         ];
         throw new ServerError(
           { code: "DT_SERVER_BACKUP_INCOMPLETE", groups: leaderless },

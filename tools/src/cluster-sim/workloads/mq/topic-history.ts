@@ -199,13 +199,23 @@ export class TopicHistory {
     });
     /** By consumer and partition, the offset after a read of a lost history. */
     const afterLost = new Map<string, number>();
-    const kept = this.#steps.filter((step) => {
+    const goesBack = ({ consumer, partition, offset }: ReadEvent, at: number): boolean =>
+      this.#steps.some(
+        (later, index) =>
+          index > at &&
+          later.event === "read" &&
+          later.consumer === consumer &&
+          later.partition === partition &&
+          later.offset <= offset,
+      );
+    const kept = this.#steps.filter((step, at) => {
       if (step.event !== "read") {
         return !("value" in step && isLost(step.value, positionOf(step)));
       }
       // A later message of that history can have the same offset in the new one. The reader repeats it.
       const key = `${step.consumer}/${step.partition}`;
-      const isLater = afterLost.get(key) === step.offset && mayBeLost(step.value);
+      const isLater =
+        afterLost.get(key) === step.offset && mayBeLost(step.value) && goesBack(step, at);
       const isOfLost = isLater || isLost(step.value, positionOf(step));
       afterLost.set(key, isOfLost ? step.offset + 1 : -1);
       return !isOfLost;
