@@ -516,8 +516,9 @@ test("dead jobs are searched and removed, a running job is canceled, and a finis
   await button("running 1").click();
   await page.getByText("slow", { exact: true }).first().click();
   await producer.send("shop.mail", asJob("later", { id: "later", delayMs: 3_600_000 }));
-  await button("delayed 1").waitFor();
-  await button("waiting 0").waitFor();
+  // The busy worker's queue has not checked yet whether that id is a repetition.
+  await button("delayed ≈ 1").waitFor();
+  await button("waiting ≈ 0").waitFor();
   await button("Cancel job").click();
   await button("Yes, cancel it").click();
   await button("canceled 1").click();
