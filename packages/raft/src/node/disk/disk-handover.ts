@@ -108,7 +108,7 @@ export class DiskHandover {
   unsyncedBytes = 0;
   /**
    * The leader has deleted the entries before this index. A follower that lacks space deletes them too, because it does not get the
-   * entry that says so. Otherwise 0.
+   * entry that deletes them. Otherwise 0.
    */
   deletedBeforeIndex = 0;
   /** The error of the last write that failed for lack of space. */
