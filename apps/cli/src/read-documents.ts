@@ -28,8 +28,6 @@ export interface SourceOptions {
   readonly normalizeNumbers?: boolean;
   /** See `Reading`. */
   readonly keepsTypes?: boolean;
-  /** As in Spring, a name without a value keeps the keys that earlier documents define below it. */
-  readonly keepsSections?: boolean;
   /** Reads the hidden env files of a directory even if it has files of other formats. */
   readonly includeHidden?: boolean;
 }
@@ -109,7 +107,7 @@ export function groupSources(
   const problems: TreeProblem[] = [];
   const replaced: string[] = [];
   const all: SpringDocument[] = [];
-  const joined = new Map<string, Tree>();
+  const joined = new Map<string, { readonly file: string; readonly tree: Tree }[]>();
   const assign = grouping?.([...files.keys()]);
   let isEmpty = true;
   for (const [file, bytes] of files) {
@@ -125,18 +123,8 @@ export function groupSources(
       documents.map((tree) => ({ file, application: "", profile: "", fileProfile: "", tree }));
     all.push(...assigned);
     for (const [group, members] of Map.groupBy(assigned, sourceOf)) {
-      const tree =
-        joinDocuments(
-          members.map((each) => each.tree),
-          reading,
-          options.keepsSections,
-        ) ?? null;
-      const lower = joined.get(group);
-      const onReplaced = (key: string): number => replaced.push(`${key} (${file})`);
-      joined.set(
-        group,
-        lower === undefined ? tree : overlay(lower, tree, onReplaced, options.keepsSections),
-      );
+      const trees = members.map((each) => each.tree);
+      joined.getOrInsert(group, []).push({ file, tree: joinDocuments(trees, reading) ?? null });
     }
     for (const problem of reading.problems) {
       problems.push(file === path ? problem : { ...problem, path: join(file, problem.path) });
@@ -144,10 +132,13 @@ export function groupSources(
     reading.notes.forEach((text) => notes.push(`${file}: ${text}`));
   }
   const groups = new Map(
-    [...(problems.length > 0 ? [] : joined)].map(([group, tree]) => [
-      group,
-      flattenTree(tree, prefix, problems),
-    ]),
+    [...(problems.length > 0 ? [] : joined)].map(([group, layers]) => {
+      const tree = overlay(
+        layers.map((each) => each.tree),
+        (key, index) => replaced.push(`${key} (${layers[index]?.file})`),
+      );
+      return [group, flattenTree(tree, prefix, problems)];
+    }),
   );
   if (problems.length > 0) {
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });

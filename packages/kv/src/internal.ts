@@ -4,6 +4,7 @@ export { addNode, itemsOf, type Branch } from "./document/branch.ts";
 export * from "./document/escapes.ts";
 export * from "./document/key-segment.ts";
 export * from "./document/leaf-text.ts";
+export { overlayLayers } from "./document/overlay.ts";
 export * from "./document/scalar-text.ts";
 export { canaryAssignment } from "./releases/records/assignment.ts";
 export { thisInstance } from "./releases/records/canary-rule.ts";

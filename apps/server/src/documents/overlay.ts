@@ -1,31 +1,15 @@
+import { overlayLayers } from "@dt/kv/internal";
 import { isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
-/**
- * Merges two documents. Maps are merged recursively, and otherwise `upper` wins. `onReplaced`
- * receives each overridden path. With `keepsSections`, a null does not replace a map.
- */
+/** Merges one or more documents by `overlayLayers`. `onReplaced` receives each overridden path, and the index of the document that overrides it. */
 export function overlay(
-  lower: Tree,
-  upper: Tree,
-  onReplaced: (path: string) => void,
-  keepsSections = false,
-  path = "",
+  documents: readonly Tree[],
+  onReplaced: (path: string, index: number) => void,
 ): Tree {
-  if (keepsSections && upper === null && isTreeMap(lower)) {
-    return lower;
-  }
-  if (!isTreeMap(lower) || !isTreeMap(upper)) {
-    onReplaced(path);
-    return upper;
-  }
-  const joined = new Map<MapKey, Tree>(lower);
-  for (const [key, child] of upper) {
-    const below = lower.get(key);
-    const childPath = path === "" ? String(key) : `${path}/${String(key)}`;
-    joined.set(
-      key,
-      below === undefined ? child : overlay(below, child, onReplaced, keepsSections, childPath),
-    );
-  }
-  return joined;
+  return overlayLayers<MapKey, Tree>(documents, {
+    sectionOf: (tree) => (isTreeMap(tree) ? tree : null),
+    toSection: (map) => map,
+    isBlank: (tree) => tree === null,
+    onReplaced: (path, index) => onReplaced(path.map(String).join("/"), index),
+  });
 }

@@ -171,18 +171,12 @@ function orNothing(tree: TreeMap): Tree | undefined {
 }
 
 /** Merges the documents of one file, and notes the values that they replace. */
-export function joinDocuments(
-  documents: readonly Tree[],
-  reading: Reading,
-  keepsSections = false,
-): Tree | undefined {
+export function joinDocuments(documents: readonly Tree[], reading: Reading): Tree | undefined {
   if (documents.length <= 1) {
     return documents[0];
   }
   const replaced: string[] = [];
-  const tree = documents.reduce((lower, upper) =>
-    overlay(lower, upper, (path) => replaced.push(path), keepsSections),
-  );
+  const tree = overlay(documents, (path) => replaced.push(path));
   const [first] = replaced;
   if (first !== undefined) {
     const what = first === "" ? "a whole document" : first;

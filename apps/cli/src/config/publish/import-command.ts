@@ -33,7 +33,6 @@ export async function importRepository(
     label: {},
     address: [],
     formatCheck: "used",
-    keepsSections: true,
   } as const;
   const sources = await readRepository(terminal, directory);
   const read = (profiles: Iterable<string>): Map<string, Documents> =>
