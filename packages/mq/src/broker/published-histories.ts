@@ -10,7 +10,7 @@ import { MqCommand } from "../command/numbers.ts";
 import { HISTORIES, historyTermOf, type Histories } from "../history.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
 import { rejectRequest } from "../rejection.ts";
-import { fail } from "../server/work/queue-dispatcher.ts";
+import { fail } from "../server/work/dispatch/queue-dispatcher.ts";
 
 const ENTRY = z.array(
   z.object({ term: z.int().min(1), offset: z.int().min(0), timestampMs: z.int().min(0) }),

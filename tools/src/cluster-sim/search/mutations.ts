@@ -68,7 +68,7 @@ export const MUTATIONS: readonly Mutation[] = [
     id: "failed-job-is-discarded",
     patches: [
       {
-        file: "mq/server/work/work-plan.js",
+        file: "mq/server/work/plan/work-plan.js",
         find: "isKept = this.keepsFailed",
         replace: "isKept = false",
       },

@@ -7,24 +7,24 @@ import {
   readInt64,
   recordCount,
   writeInt64,
-} from "../../batch/layout.ts";
+} from "../../../batch/layout.ts";
 import {
   NO_JOB_HEADERS,
   readDueMs,
   readJobHeaders,
   readJobId,
   type JobHeaders,
-} from "../../batch/job-headers.ts";
-import { RecordCursor } from "../../batch/record-cursor.ts";
-import { walkRecords } from "../../batch/walk-records.ts";
-import type { FoundBatch } from "../../command/fetch.ts";
-import type { StampedBatch } from "../compaction/stored-records.ts";
+} from "../../../batch/job-headers.ts";
+import { RecordCursor } from "../../../batch/record-cursor.ts";
+import { walkRecords } from "../../../batch/walk-records.ts";
+import type { FoundBatch } from "../../../command/fetch.ts";
+import type { StampedBatch } from "../../compaction/stored-records.ts";
 import { RaftError } from "@dt/raft";
 import { memoryBudget } from "@dt/rpc/internal";
-import type { PartitionReader } from "../fetch/partition-reader.ts";
-import { reserve, runPaced } from "../resources.ts";
-import { unpack, type Unpacked } from "../unpack.ts";
-import { NO_KEY } from "./job-lanes.ts";
+import type { PartitionReader } from "../../fetch/partition-reader.ts";
+import { reserve, runPaced } from "../../resources.ts";
+import { unpack, type Unpacked } from "../../unpack.ts";
+import { NO_KEY } from "../plan/job-lanes.ts";
 
 const cursor = new RecordCursor();
 const MIN_RECORD_BYTES = 7;

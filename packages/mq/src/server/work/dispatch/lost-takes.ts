@@ -1,6 +1,6 @@
-import type { GivenJob, TakeId } from "../../command/work.ts";
-import type { WorkQueue } from "../../partition/work-queues.ts";
-import type { WorkPlan } from "./work-plan.ts";
+import type { GivenJob, TakeId } from "../../../command/work.ts";
+import type { WorkQueue } from "../../../partition/work-queues.ts";
+import type { WorkPlan } from "../plan/work-plan.ts";
 
 /** Distinguishes these `next` notes from those of `runNow`. */
 const PREFIX = "take ";

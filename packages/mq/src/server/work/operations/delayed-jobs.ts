@@ -1,7 +1,7 @@
 import { RaftError } from "@dt/raft";
-import { offsetsOf } from "../../partition/delayed-range.ts";
-import type { WorkQueue } from "../../partition/work-queues.ts";
-import type { JobMessage } from "./work-plan.ts";
+import { offsetsOf } from "../../../partition/delayed-range.ts";
+import type { WorkQueue } from "../../../partition/work-queues.ts";
+import type { JobMessage } from "../plan/work-plan.ts";
 
 /** With more delayed jobs, the count stays an estimate. */
 const MAX_JOBS = 250_000;

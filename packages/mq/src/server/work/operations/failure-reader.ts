@@ -1,8 +1,8 @@
 import { RaftError } from "@dt/raft";
-import { parseDetails, type Failure, type FailureDetails } from "../../partition/failed-jobs.ts";
-import { decodeWorkChange } from "../../partition/work-change.ts";
-import type { PartitionGroup } from "../partition-group.ts";
-import { pace } from "../resources.ts";
+import { parseDetails, type Failure, type FailureDetails } from "../../../partition/failed-jobs.ts";
+import { decodeWorkChange } from "../../../partition/work-change.ts";
+import type { PartitionGroup } from "../../partition-group.ts";
+import { pace } from "../../resources.ts";
 
 const UNKNOWN: FailureDetails = {
   tries: 0,

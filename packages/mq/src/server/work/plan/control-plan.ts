@@ -4,9 +4,13 @@
 // Last errors, progress and results are notes that travel with a worker's `settle` request. Each kind has a size limit, at
 // which all replicas evict the same notes. A postponed delivery still increments the delivery count, which identifies the
 // lease. The job has a second count, which the worker subtracts.
-import { DEFAULT_SETTINGS, type FinishedState, type StoredSettings } from "../../command/queue.ts";
-import { formatDetails } from "../../partition/failed-jobs.ts";
-import { bitOf, wordOf } from "../../partition/offset-set.ts";
+import {
+  DEFAULT_SETTINGS,
+  type FinishedState,
+  type StoredSettings,
+} from "../../../command/queue.ts";
+import { formatDetails } from "../../../partition/failed-jobs.ts";
+import { bitOf, wordOf } from "../../../partition/offset-set.ts";
 import {
   NO_WINDOW,
   type ControlChange,
@@ -14,7 +18,7 @@ import {
   type NoteKind,
   type QueueControl,
   type RateWindow,
-} from "../../partition/queue-control.ts";
+} from "../../../partition/queue-control.ts";
 
 /** A note counts as one change for each time that it has this many characters. */
 const CHANGE_CHARS = 16;

@@ -1,7 +1,7 @@
-import type { JobSpan, UnfinishedState } from "../../command/queue.ts";
-import { offsetsOf } from "../../partition/delayed-range.ts";
-import type { OpenJob } from "../../partition/work-change.ts";
-import type { WorkQueue } from "../../partition/work-queues.ts";
+import type { JobSpan, UnfinishedState } from "../../../command/queue.ts";
+import { offsetsOf } from "../../../partition/delayed-range.ts";
+import type { OpenJob } from "../../../partition/work-change.ts";
+import type { WorkQueue } from "../../../partition/work-queues.ts";
 
 export function stateOf(job: OpenJob, nowMs: number): UnfinishedState {
   if (job.dueMs <= nowMs) {

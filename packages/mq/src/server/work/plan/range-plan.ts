@@ -1,6 +1,6 @@
-import { offsetsOf, packRange, type DelayedRange } from "../../partition/delayed-range.ts";
-import type { OffsetIndex } from "../../partition/offset-index.ts";
-import type { WorkQueue } from "../../partition/work-queues.ts";
+import { offsetsOf, packRange, type DelayedRange } from "../../../partition/delayed-range.ts";
+import type { OffsetIndex } from "../../../partition/offset-index.ts";
+import type { WorkQueue } from "../../../partition/work-queues.ts";
 
 /** These limits bound the cost of reading a range again. */
 const MAX_RANGE_JOBS = 512;

@@ -1,7 +1,7 @@
 // Nodes do not coordinate. To separate suspects from different nodes, each node waits up to 1.75 seconds before it gives a
 // connection the first job with two expired leases. The wait depends on the node id, and the order is reversed with each
 // attempt. A job that crashes its worker immediately is therefore separated from the other suspects by its fourth attempt.
-import type { OpenJob } from "../../partition/work-change.ts";
+import type { OpenJob } from "../../../partition/work-change.ts";
 
 /** How long a job is isolated after its first expired lease, its second, and so on. An ordinary crash costs little throughput. */
 const ISOLATION_MS = [1000, 4000, 16_000, 32_000];

@@ -5,17 +5,17 @@
 // A cancellation removes the job from the open jobs or from its range. For an unread job it stores the offset until the
 // queue passes it.
 import { crc32 } from "node:zlib";
-import type { JobHeaders } from "../../batch/job-headers.ts";
-import type { JobRequest } from "../../command/work.ts";
-import { BLOCK_MESSAGES } from "../../partition/job-notes.ts";
-import { WORD_BITS } from "../../partition/offset-set.ts";
-import type { PartitionState } from "../../partition/partition-state.ts";
-import { isRepetition } from "../../partition/seen-ids.ts";
-import { takesTag } from "../../partition/work-queues.ts";
-import type { PartitionReader } from "../fetch/partition-reader.ts";
-import { pace } from "../resources.ts";
-import { BatchFinder } from "./open-batch.ts";
-import type { JobMessage } from "./work-plan.ts";
+import type { JobHeaders } from "../../../batch/job-headers.ts";
+import type { JobRequest } from "../../../command/work.ts";
+import { BLOCK_MESSAGES } from "../../../partition/job-notes.ts";
+import { WORD_BITS } from "../../../partition/offset-set.ts";
+import type { PartitionState } from "../../../partition/partition-state.ts";
+import { isRepetition } from "../../../partition/seen-ids.ts";
+import { takesTag } from "../../../partition/work-queues.ts";
+import type { PartitionReader } from "../../fetch/partition-reader.ts";
+import { pace } from "../../resources.ts";
+import { BatchFinder } from "../dispatch/open-batch.ts";
+import type { JobMessage } from "../plan/work-plan.ts";
 
 /** The limit for the whole process: 64 MiB. Further blocks are read again for each lookup. */
 const MAX_BLOCKS = 16_384;

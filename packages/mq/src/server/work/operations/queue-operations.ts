@@ -1,5 +1,5 @@
 import type { IncomingRequest } from "@dt/rpc";
-import { FAILED_JOBS_LEVEL } from "../../command/numbers.ts";
+import { FAILED_JOBS_LEVEL } from "../../../command/numbers.ts";
 import {
   DEFAULT_SETTINGS,
   encodeJobList,
@@ -8,11 +8,11 @@ import {
   type ListedJob,
   type QueueReply,
   type QueueRequest,
-} from "../../command/queue.ts";
-import { JOB_STATES, type JobStatus } from "../../command/work.ts";
-import { encodeJson } from "../../group/group-request.ts";
-import { historyName, historyTermOf, offsetsFrom } from "../../history.ts";
-import type { Failure } from "../../partition/failed-jobs.ts";
+} from "../../../command/queue.ts";
+import { JOB_STATES, type JobStatus } from "../../../command/work.ts";
+import { encodeJson } from "../../../group/group-request.ts";
+import { historyName, historyTermOf, offsetsFrom } from "../../../history.ts";
+import type { Failure } from "../../../partition/failed-jobs.ts";
 import {
   isReserved,
   isTentative,
@@ -20,19 +20,19 @@ import {
   newQueue,
   RETRIED_QUEUE,
   type WorkQueue,
-} from "../../partition/work-queues.ts";
-import type { PartitionGroup } from "../partition-group.ts";
-import { pace, reserve } from "../resources.ts";
-import type { ServedPartition } from "../served-partition.ts";
+} from "../../../partition/work-queues.ts";
+import type { PartitionGroup } from "../../partition-group.ts";
+import { pace, reserve } from "../../resources.ts";
+import type { ServedPartition } from "../../served-partition.ts";
 import { DelayedJobs } from "./delayed-jobs.ts";
 import { FailureReader } from "./failure-reader.ts";
 import type { JobIndex } from "./job-index.ts";
-import { NO_KEY } from "./job-lanes.ts";
+import { NO_KEY } from "../plan/job-lanes.ts";
 import { JobOutcomes, LIST_BYTES } from "./job-outcomes.ts";
-import type { OpenBatch } from "./open-batch.ts";
-import type { ChangeRequest } from "./queue-dispatcher.ts";
-import { candidates, stateOf } from "./unfinished-jobs.ts";
-import { WorkPlan, type JobMessage } from "./work-plan.ts";
+import type { OpenBatch } from "../dispatch/open-batch.ts";
+import type { ChangeRequest } from "../dispatch/queue-dispatcher.ts";
+import { candidates, stateOf } from "../plan/unfinished-jobs.ts";
+import { WorkPlan, type JobMessage } from "../plan/work-plan.ts";
 
 /** The number of messages that one request reads. Their removal fits into one log entry. */
 const MAX_SCANNED = 5000;

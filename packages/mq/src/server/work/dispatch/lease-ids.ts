@@ -1,5 +1,5 @@
-import { LEASES_PER_HISTORY, type Given, type SettledJob } from "../../command/work.ts";
-import { historyTermOf, type Histories } from "../../history.ts";
+import { LEASES_PER_HISTORY, type Given, type SettledJob } from "../../../command/work.ts";
+import { historyTermOf, type Histories } from "../../../history.ts";
 
 /*
  * A worker names its lease by the job's `tries`, and shows `tries - postponed` to its handler. The leader adds a multiple of the

@@ -1,5 +1,5 @@
 import { Reservation } from "@dt/rpc/internal";
-import type { PartitionReader } from "../fetch/partition-reader.ts";
+import type { PartitionReader } from "../../fetch/partition-reader.ts";
 import { BatchFinder, KEPT_MS, type OpenBatch } from "./open-batch.ts";
 
 /** One read for each priority. */

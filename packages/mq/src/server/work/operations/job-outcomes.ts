@@ -8,17 +8,17 @@ import {
   type QueueReply,
   type QueueRequest,
   type ResultReply,
-} from "../../command/queue.ts";
-import { newestFirst, type Failure, type FailureDetails } from "../../partition/failed-jobs.ts";
-import type { JobNote } from "../../partition/job-notes.ts";
-import { resultRetentionOf } from "../../partition/queue-control.ts";
-import { isTentative, newQueue, type WorkQueue } from "../../partition/work-queues.ts";
-import type { PartitionGroup } from "../partition-group.ts";
-import { pace } from "../resources.ts";
-import type { ServedPartition } from "../served-partition.ts";
+} from "../../../command/queue.ts";
+import { newestFirst, type Failure, type FailureDetails } from "../../../partition/failed-jobs.ts";
+import type { JobNote } from "../../../partition/job-notes.ts";
+import { resultRetentionOf } from "../../../partition/queue-control.ts";
+import { isTentative, newQueue, type WorkQueue } from "../../../partition/work-queues.ts";
+import type { PartitionGroup } from "../../partition-group.ts";
+import { pace } from "../../resources.ts";
+import type { ServedPartition } from "../../served-partition.ts";
 import { FailureReader } from "./failure-reader.ts";
 import type { JobIndex } from "./job-index.ts";
-import { RangePlan } from "./range-plan.ts";
+import { RangePlan } from "../plan/range-plan.ts";
 
 /** No more jobs are added to a response of this size. */
 export const LIST_BYTES: number = 1 << 20;

@@ -1,19 +1,19 @@
 // Hot path: per job. Bench: apps/bench mq.
 import { RaftError } from "@dt/raft";
-import { SLICE_BYTES } from "../../batch/slices.ts";
-import type { Given, TakeRequest } from "../../command/work.ts";
-import type { OpenJob } from "../../partition/work-change.ts";
-import type { WorkQueue } from "../../partition/work-queues.ts";
-import { required } from "../../required.ts";
-import { pace } from "../resources.ts";
-import { ControlPlan } from "./control-plan.ts";
+import { SLICE_BYTES } from "../../../batch/slices.ts";
+import type { Given, TakeRequest } from "../../../command/work.ts";
+import type { OpenJob } from "../../../partition/work-change.ts";
+import type { WorkQueue } from "../../../partition/work-queues.ts";
+import { required } from "../../../required.ts";
+import { pace } from "../../resources.ts";
+import { ControlPlan } from "../plan/control-plan.ts";
 import type { DueJobs } from "./due-jobs.ts";
 import { isolationOf } from "./isolation.ts";
-import { NO_KEY, type JobLanes } from "./job-lanes.ts";
+import { NO_KEY, type JobLanes } from "../plan/job-lanes.ts";
 import { JOB_BYTES, MAX_EXAMINED, runnableOf, type JobOrder } from "./job-order.ts";
 import type { OpenBatch } from "./open-batch.ts";
 import { TakeResponse } from "./take-response.ts";
-import { MAX_OPEN, type WorkPlan } from "./work-plan.ts";
+import { MAX_OPEN, type WorkPlan } from "../plan/work-plan.ts";
 
 /** The number of ranges of delayed jobs that are read per response. */
 const MAX_RANGES = 16;

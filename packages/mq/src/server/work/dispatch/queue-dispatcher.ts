@@ -1,29 +1,29 @@
 import { failRequest, RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { Reservation } from "@dt/rpc/internal";
-import { EntryKind, FAILED_JOBS_LEVEL } from "../../command/numbers.ts";
-import { encodeOffset } from "../../command/offset.ts";
+import { EntryKind, FAILED_JOBS_LEVEL } from "../../../command/numbers.ts";
+import { encodeOffset } from "../../../command/offset.ts";
 import {
   encodeLeases,
   encodeLost,
   type SettleRequest,
   type TakeRequest,
-} from "../../command/work.ts";
-import { encodeJson } from "../../group/group-request.ts";
-import { encodeWorkChange } from "../../partition/work-change.ts";
-import type { PartitionState } from "../../partition/partition-state.ts";
-import { type WorkQueue } from "../../partition/work-queues.ts";
-import { required } from "../../required.ts";
-import type { PartitionGroup } from "../partition-group.ts";
-import type { PartitionReader } from "../fetch/partition-reader.ts";
-import { rejectRequest } from "../../rejection.ts";
-import { pace } from "../resources.ts";
-import type { ServedPartition } from "../served-partition.ts";
+} from "../../../command/work.ts";
+import { encodeJson } from "../../../group/group-request.ts";
+import { encodeWorkChange } from "../../../partition/work-change.ts";
+import type { PartitionState } from "../../../partition/partition-state.ts";
+import { type WorkQueue } from "../../../partition/work-queues.ts";
+import { required } from "../../../required.ts";
+import type { PartitionGroup } from "../../partition-group.ts";
+import type { PartitionReader } from "../../fetch/partition-reader.ts";
+import { rejectRequest } from "../../../rejection.ts";
+import { pace } from "../../resources.ts";
+import type { ServedPartition } from "../../served-partition.ts";
 import { JobDelivery } from "./job-delivery.ts";
 import { JOB_BYTES, JobOrder } from "./job-order.ts";
 import { settleLeases, withLeaseIds } from "./lease-ids.ts";
 import { LostTakes } from "./lost-takes.ts";
-import { MAX_OPEN, WorkPlan, type JobMessage } from "./work-plan.ts";
+import { MAX_OPEN, WorkPlan, type JobMessage } from "../plan/work-plan.ts";
 
 /** An indexed queue examines this many new messages without waiting for a request. */
 const BACKGROUND_MESSAGES = 2000;

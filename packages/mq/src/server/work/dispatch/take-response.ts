@@ -1,6 +1,6 @@
-import type { Given, GivenJob, TakeRequest } from "../../command/work.ts";
+import type { Given, GivenJob, TakeRequest } from "../../../command/work.ts";
 import type { BatchFinder, OpenBatch } from "./open-batch.ts";
-import { MAX_OPEN, type WorkPlan } from "./work-plan.ts";
+import { MAX_OPEN, type WorkPlan } from "../plan/work-plan.ts";
 
 /** No more messages are added to a response of this size. */
 const RESPONSE_BYTES = 1 << 20;

@@ -7,9 +7,9 @@
 //
 // Two keys with the same CRC-32 share their turn and their limit. Two unique ids with the same 72 bits of SHA-256 count as
 // duplicates. With a million unfinished jobs, that probability is below 1e-15 per send.
-import { PRIORITIES, type JobHeaders } from "../../batch/job-headers.ts";
-import type { OpenJob } from "../../partition/work-change.ts";
-import { required } from "../../required.ts";
+import { PRIORITIES, type JobHeaders } from "../../../batch/job-headers.ts";
+import type { OpenJob } from "../../../partition/work-change.ts";
+import { required } from "../../../required.ts";
 import { pushJob, shiftJob, type Lane } from "./lane.ts";
 
 /** The key of all jobs that no limit per key applies to. */

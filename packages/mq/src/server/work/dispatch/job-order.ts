@@ -1,18 +1,18 @@
 import { RaftError } from "@dt/raft";
-import { NO_JOB_HEADERS } from "../../batch/job-headers.ts";
-import { JOB_STATES } from "../../command/work.ts";
-import type { DelayedRange } from "../../partition/delayed-range.ts";
-import type { OpenJob } from "../../partition/work-change.ts";
-import type { WorkQueue } from "../../partition/work-queues.ts";
-import type { PartitionReader } from "../fetch/partition-reader.ts";
-import { pace } from "../resources.ts";
-import type { ServedPartition } from "../served-partition.ts";
+import { NO_JOB_HEADERS } from "../../../batch/job-headers.ts";
+import { JOB_STATES } from "../../../command/work.ts";
+import type { DelayedRange } from "../../../partition/delayed-range.ts";
+import type { OpenJob } from "../../../partition/work-change.ts";
+import type { WorkQueue } from "../../../partition/work-queues.ts";
+import type { PartitionReader } from "../../fetch/partition-reader.ts";
+import { pace } from "../../resources.ts";
+import type { ServedPartition } from "../../served-partition.ts";
 import { DueJobs } from "./due-jobs.ts";
-import { isDeferred, JobLanes, NO_KEY, type RunnableJob } from "./job-lanes.ts";
+import { isDeferred, JobLanes, NO_KEY, type RunnableJob } from "../plan/job-lanes.ts";
 import { LaneReader } from "./lane-reader.ts";
 import { BatchFinder, type OpenBatch } from "./open-batch.ts";
-import { candidates } from "./unfinished-jobs.ts";
-import type { WorkPlan } from "./work-plan.ts";
+import { candidates } from "../plan/unfinished-jobs.ts";
+import type { WorkPlan } from "../plan/work-plan.ts";
 
 /** The number of messages examined per plan or response, including those with other tags. */
 export const MAX_EXAMINED = 10_000;

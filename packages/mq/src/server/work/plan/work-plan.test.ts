@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { OffsetIndex } from "../../partition/offset-index.ts";
-import { applyChange, newQueue } from "../../partition/work-queues.ts";
+import { OffsetIndex } from "../../../partition/offset-index.ts";
+import { applyChange, newQueue } from "../../../partition/work-queues.ts";
 import { WorkPlan } from "./work-plan.ts";
 
 test.each<[string, (plan: WorkPlan) => unknown]>([

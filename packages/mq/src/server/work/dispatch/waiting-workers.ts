@@ -1,6 +1,6 @@
 import { failRequest } from "@dt/raft";
 import type { CancelTarget, IncomingRequest } from "@dt/rpc";
-import type { ServedPartition } from "../served-partition.ts";
+import type { ServedPartition } from "../../served-partition.ts";
 import type { QueueDispatcher } from "./queue-dispatcher.ts";
 
 class WaitingWorker implements CancelTarget {

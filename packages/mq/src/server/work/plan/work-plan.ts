@@ -1,24 +1,24 @@
 import assert from "node:assert";
-import type { JobHeaders } from "../../batch/job-headers.ts";
-import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
-import type { FinishedState, StoredSettings } from "../../command/queue.ts";
+import type { JobHeaders } from "../../../batch/job-headers.ts";
+import { MAX_AHEAD_MS } from "../../../batch/timestamp.ts";
+import type { FinishedState, StoredSettings } from "../../../command/queue.ts";
 import {
   MAX_PAUSE_MS,
   type GivenJob,
   type JobStatus,
   type SettledJob,
-} from "../../command/work.ts";
-import type { OffsetIndex } from "../../partition/offset-index.ts";
-import type { OpenJob, WorkChange } from "../../partition/work-change.ts";
-import { isRepetition } from "../../partition/seen-ids.ts";
+} from "../../../command/work.ts";
+import type { OffsetIndex } from "../../../partition/offset-index.ts";
+import type { OpenJob, WorkChange } from "../../../partition/work-change.ts";
+import { isRepetition } from "../../../partition/seen-ids.ts";
 import {
   isTentative,
   newQueue,
   takesTag,
   TENTATIVE_TAGS,
   type WorkQueue,
-} from "../../partition/work-queues.ts";
-import { required } from "../../required.ts";
+} from "../../../partition/work-queues.ts";
+import { required } from "../../../required.ts";
 import { ControlPlan } from "./control-plan.ts";
 import { isDeferred, type JobLanes, type RunnableJob } from "./job-lanes.ts";
 import { RangePlan } from "./range-plan.ts";
