@@ -1,7 +1,8 @@
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { restoreBackup, saveBackup, startNode } from "@dt/cluster";
 import { connect } from "@dt/mq";
-import { addBroker, offlineQueue } from "@dt/mq/broker";
+import { addBroker, offlineQueue, TopicAdmin } from "@dt/mq/broker";
 import { freePorts } from "@dt/raft/testing/internal";
 import { TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
@@ -63,7 +64,7 @@ async function start() {
     await kafkaPort.close();
     await node.close();
   });
-  await mq.createTopic("t");
+  const { groups } = await new TopicAdmin(mq.raft).create({ name: "t" });
   const file = join(directory, "backup");
   const send = async (...texts: string[]): Promise<void> => {
     await using producer = mq.producer();
@@ -78,6 +79,18 @@ async function start() {
       retry: { retries: 200, maxRetryTime: 300 },
     }),
     save: () => saveBackup(file, { endpoints: members, messages: ["t"], queue: offlineQueue }),
+    /** Saves the stopped node, which does not know that `text` is committed, as after a crash. */
+    saveUncommitted: async (text: string) => {
+      const { dataDir } = identity("old");
+      const commitFile = join(dataDir, String(groups[0]), "heard-commit");
+      await node.close();
+      const commit = readFileSync(commitFile);
+      node = await startNode({ ...identity("old"), setup: addBroker });
+      await send(text);
+      await node.close();
+      writeFileSync(commitFile, commit);
+      await saveBackup(file, { dataDirs: [dataDir], queue: offlineQueue });
+    },
     /** Kafka clients can reconnect only after the new messages are stored. */
     restore: async (...texts: string[]) => {
       await kafkaPort.close();
@@ -126,6 +139,18 @@ test("a fetch with the epoch from before a restore is fenced, and that epoch end
     ask("offsetForLeaderEpoch", 3, { currentLeaderEpoch: current, leaderEpoch });
   expect(await endOf(old)).toMatchObject({ errorCode: 0, endOffset: 1 });
   expect(await endOf(current)).toMatchObject({ errorCode: 0, endOffset: 3 });
+});
+
+test("the epoch from before a restore ends before the messages that may not have been committed", async () => {
+  const { send, saveUncommitted, restore, ask } = await start();
+  await send("kept");
+  const { leaderEpoch } = await ask("metadata", 8);
+  await saveUncommitted("uncommitted");
+  await restore("new");
+  const endOf = (epoch: number) =>
+    ask("offsetForLeaderEpoch", 3, { currentLeaderEpoch: -1, leaderEpoch: epoch });
+  expect(await endOf(leaderEpoch)).toMatchObject({ errorCode: 0, endOffset: 1 });
+  expect(await endOf((await ask("metadata", 8)).leaderEpoch)).toMatchObject({ endOffset: 3 });
 });
 
 test("a commit of an evicted member or with an old epoch does not pass the first new message", async () => {

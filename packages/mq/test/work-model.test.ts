@@ -5,8 +5,8 @@ import { decodePartition, encodePartition } from "../src/partition/partition-sna
 import { PartitionState } from "../src/partition/partition-state.ts";
 import { decodeWorkChange, encodeWorkChange, type OpenJob } from "../src/partition/work-change.ts";
 import { firstUnfinished } from "../src/partition/work-queues.ts";
-import { DueJobs } from "../src/server/work/due-jobs.ts";
-import { WorkPlan } from "../src/server/work/work-plan.ts";
+import { DueJobs } from "../src/server/work/dispatch/due-jobs.ts";
+import { WorkPlan } from "../src/server/work/plan/work-plan.ts";
 
 const LEASE_MS = 100;
 const MAX_DELAY_MS = 60_000;

@@ -35,3 +35,4 @@ export {
 export { measureDisk } from "./fs/measure-disk.ts";
 export { readIdentity } from "./directory/identity-file.ts";
 export { discardBlank } from "./directory/discard-blank.ts";
+export type { DirectoryLog } from "./directory/directory-log.ts";

@@ -64,7 +64,10 @@ export interface SavedCluster {
 }
 
 /** Stored with each snapshot of a group. */
-export type HeadNotes = Pick<SavedHead, "hasOthers" | "hasAllSelected" | "warning" | "isReplayed">;
+export type HeadNotes = Pick<
+  SavedHead,
+  "hasOthers" | "hasAllSelected" | "warning" | "isReplayed" | "commit"
+>;
 
 /** Appends groups to a file that is open for appending. The config group comes first. */
 export class BackupWriter {

@@ -3,11 +3,11 @@ import { dirname, join, resolve } from "node:path";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { EntryBatch, LogBase, Member, SnapshotMeta } from "@dt/raft";
 import { DataDirectory, nodeFileSystem, type DataDirectoryOptions } from "@dt/raft-log-file";
-import { removeTree } from "@dt/raft-log-file/internal";
+import { removeTree, type DirectoryLog } from "@dt/raft-log-file/internal";
 import { argumentError, fileError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { keepRestored } from "./restored-groups.ts";
-import { storeSnapshot } from "./snapshot-file.ts";
+import { storeSnapshot, type SavedHead } from "./snapshot-file.ts";
 
 /** What a file system puts on a new volume. */
 const VOLUME_NAMES: readonly string[] = ["lost+found", ".snapshot", ".zfs"];
@@ -60,6 +60,8 @@ export interface NewGroupData {
   readonly entry: GroupEntry | null;
   /** The initial members. Empty if `parts` has a configuration. */
   readonly began: readonly Member[];
+  /** See `SavedHead.commit`. */
+  readonly commit: SavedHead["commit"];
 }
 
 /** Creates a data directory from the groups' snapshots and entries. No node can start on a partial result. */
@@ -123,12 +125,12 @@ async function moveContent(from: string, to: string): Promise<void> {
 
 async function fill(
   data: DataDirectory,
-  { groupId, parts, entry, term, began }: NewGroupData,
+  { groupId, parts, entry, term, began, commit }: NewGroupData,
 ): Promise<void> {
   if (entry !== null) {
     await keepRestored(data, groupId, entry, began);
   }
-  const log = data.log(groupId);
+  const log = data.log(groupId) as DirectoryLog;
   if (entry !== null) {
     log.setIncarnation(entry.incarnation);
   }
@@ -155,6 +157,9 @@ async function fill(
   }
   if (start !== null && start.term < term) {
     await write(null, []);
+  }
+  if (commit !== undefined) {
+    log.keepHeardCommit({ index: 0, term: 0, own: commit });
   }
   await Promise.all([log.close(), snapshots.close()]);
 }

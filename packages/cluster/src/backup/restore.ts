@@ -148,7 +148,7 @@ function groupsOf(
     const isFlat = tree !== null && entry?.kind === FLAT_KIND;
     const firstTerm = isFlat ? flatTerm(group.term, historyId) : (entry?.firstTerm ?? 0);
     const term = Math.max(group.term, firstTerm);
-    const { groupId, meta } = saved.newest.head;
+    const { groupId, meta, commit } = saved.newest.head;
     const edit = entry === null ? (key: string) => restoredValue(placed, key) : undefined;
     const renew = (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> => {
       if (tree !== null) {
@@ -178,7 +178,7 @@ function groupsOf(
       isFlat && hasConfiguration ? term : 0,
     );
     const parts = renewParts(saved, log, appliesLog ? null : renew);
-    return { groupId, entry, level, term, parts, began: hasConfiguration ? [] : voters };
+    return { groupId, entry, level, term, parts, commit, began: hasConfiguration ? [] : voters };
   };
   const own = others.flatMap((group) => {
     const entry = placed.get(group.saved.newest.head.groupId);

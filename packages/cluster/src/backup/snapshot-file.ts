@@ -36,6 +36,8 @@ export interface SavedHead {
   readonly warning?: string | undefined;
   /** The snapshot was built from a stopped node's log, and may include uncommitted entries. */
   readonly isReplayed?: boolean | undefined;
+  /** The last entry of a replayed partition that a replica knew to be committed. */
+  readonly commit?: Pick<SnapshotMeta, "index" | "term"> | undefined;
 }
 
 /** The cluster and history that a snapshot comes from. */
@@ -170,11 +172,21 @@ async function readPart(handle: FileHandle, path: string, at: number): Promise<S
 }
 
 function toHead(bytes: Buffer): SavedHead {
-  const { groupId, membership, origin, hasOthers, hasAllSelected, warning, isReplayed, ...rest } =
-    JSON.parse(bytes.toString()) as Omit<SnapshotMeta, "membership"> &
-      Omit<SavedHead, "meta"> & { membership: string };
+  const head = JSON.parse(bytes.toString()) as Omit<SnapshotMeta, "membership"> &
+    Omit<SavedHead, "meta"> & { membership: string };
+  const {
+    groupId,
+    membership,
+    origin,
+    hasOthers,
+    hasAllSelected,
+    warning,
+    isReplayed,
+    commit,
+    ...rest
+  } = head;
   const meta = { ...rest, membership: Buffer.from(membership, "base64") };
-  return { groupId, meta, origin, hasOthers, hasAllSelected, warning, isReplayed };
+  return { groupId, meta, origin, hasOthers, hasAllSelected, warning, isReplayed, commit };
 }
 
 /** The parts of one group in a file. */

@@ -6,7 +6,12 @@ import { openReadOnly, type ReadOnlyView } from "@dt/raft-log-file/internal";
 import { argumentError, fileError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, TREE_KIND } from "../metadata/names.ts";
-import { compare, OfflineReplica, type ReplicaBackup } from "../recovery/offline-replica.ts";
+import {
+  compare,
+  OfflineReplica,
+  type Position,
+  type ReplicaBackup,
+} from "../recovery/offline-replica.ts";
 import {
   reportGroup,
   type BackupWriter,
@@ -192,6 +197,7 @@ class StoppedCluster {
       const notes = {
         isReplayed: true,
         warning,
+        commit: backup.stateMachine?.onUncommittedTail && lastCommit(replica, replicas),
         hasOthers: hasOthers(backup),
         ...(groupId === CONFIG_GROUP_ID && { hasAllSelected: true }),
       };
@@ -251,6 +257,20 @@ class StoppedCluster {
       message: `the replica of node ${nodeId} was skipped: ${reason}`,
     });
   }
+}
+
+/** Returns the last entry of `saved` that any replica knew to be committed. The cluster may overwrite later ones when it restarts. */
+function lastCommit(
+  saved: OfflineReplica,
+  replicas: readonly OfflineReplica[],
+): Position | undefined {
+  return replicas
+    .flatMap(({ state }) => state.heardCommit?.own ?? [])
+    .filter(
+      ({ index, term }) => index > 0 && compare({ index, term }, saved.positionAt(index)) <= 0,
+    )
+    .toSorted(compare)
+    .at(-1);
 }
 
 function toGroup([groupId, entry]: readonly [number, GroupEntry]) {

@@ -37,7 +37,7 @@ async function firstOffsetAfter(
   const end = state.marks.all.find((mark) => mark.index > index);
   const endIndex = end?.index ?? (group.status().appliedIndex ?? index) + 1;
   let offset = end?.offset ?? state.nextOffset;
-  let next = index + 1;
+  let next = Math.max(index + 1, state.retainedIndex);
   // A leader trims and compacts only committed messages.
   while (next < endIndex && offset > state.dirtyOffset) {
     const read = await group.entries(next, READ_BYTES);

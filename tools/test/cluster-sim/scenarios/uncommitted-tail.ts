@@ -3,17 +3,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { MqClient } from "@dt/mq";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftAdmin } from "@dt/raft";
+import { restoreBackup, saveBackup } from "../../../src/cluster-sim/operator/backup.ts";
 import type { Scenarios } from "../../../src/cluster-sim/scenario.ts";
 import { inProcess, scripted, untilEqual, type ScriptedCluster } from "../scripted-cluster.ts";
 
 const topic = "orders";
 
-/** Checks that running readers get a former leader's uncommitted message after `recover`, and repeat nothing. */
-async function diverge(
-  cluster: ScriptedCluster,
-  { replicas, crashes }: { readonly replicas: number; readonly crashes: boolean },
-  recover: (groupId: number) => Promise<void>,
-): Promise<void> {
+/** Starts readers, and returns once an isolated leader has the message "uncommitted". */
+async function isolateLeader(cluster: ScriptedCluster, replicas: number, crashes: boolean) {
   const { groups } = await new TopicAdmin(cluster.client()).create({ name: topic, replicas });
   const [groupId = 0] = groups;
   const read = { consumer: [] as string[], member: [] as string[] };
@@ -37,6 +34,20 @@ async function diverge(
   const sending = assert.rejects(producer.send(topic, "uncommitted"));
   await sleep(100);
   await Promise.all([raft.close(), sending, crashes && survivor.kill()]);
+  return { groupId, mq, untilRead, leader, survivor, heal };
+}
+
+/** Checks that running readers get a former leader's uncommitted message after `recover`, and repeat nothing. */
+async function diverge(
+  cluster: ScriptedCluster,
+  { replicas, crashes }: { readonly replicas: number; readonly crashes: boolean },
+  recover: (groupId: number) => Promise<void>,
+): Promise<void> {
+  const { groupId, mq, untilRead, leader, survivor, heal } = await isolateLeader(
+    cluster,
+    replicas,
+    crashes,
+  );
   await sleep(10_000);
   await mq.producer().send(topic, "lost");
   await untilRead("kept", "lost");
@@ -60,7 +71,20 @@ async function recoverCluster(cluster: ScriptedCluster): Promise<void> {
   await inProcess(cluster.complete(`cluster recover ${/--confirm ".*?"/u.exec(stderr)?.[0]}`));
 }
 
-export const SCENARIOS: Scenarios = Object.fromEntries(
+async function restoreUncommitted(cluster: ScriptedCluster): Promise<void> {
+  const { mq, untilRead, heal } = await isolateLeader(cluster, 3, false);
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  const backup = await inProcess(saveBackup(cluster, true));
+  await sleep(10_000);
+  await mq.producer().send(topic, "lost");
+  await untilRead("kept", "lost");
+  heal();
+  await inProcess(restoreBackup(cluster, backup));
+  await mq.producer().send(topic, "new");
+  await untilRead("kept", "lost", "uncommitted", "new");
+}
+
+const RECOVERIES: Scenarios = Object.fromEntries(
   [false, true].flatMap((crashes) => {
     const whose = crashes ? "a crashed leader's" : "an isolated leader's";
     return [
@@ -81,3 +105,9 @@ export const SCENARIOS: Scenarios = Object.fromEntries(
     ];
   }),
 );
+
+export const SCENARIOS: Scenarios = {
+  ...RECOVERIES,
+  "readers get the uncommitted message of a stopped cluster's backup after its restore":
+    scripted(restoreUncommitted),
+};

@@ -62,7 +62,7 @@ export class OwnCommit {
     }
   }
 
-  /** 0 if the replica has neither a stored value nor a commit since its start, as after a restore. */
+  /** 0 if the replica has neither a stored value nor a commit since its start. */
   #index(): number {
     const { commitIndex } = this.#core;
     const { index, term } = this.#stored ?? NO_COMMIT;
@@ -70,6 +70,7 @@ export class OwnCommit {
     if (index > commitIndex && this.#core.termAt(index) === term) {
       return index;
     }
-    return commitIndex > this.#startIndex || (index > 0 && index <= commitIndex) ? commitIndex : 0;
+    // The core starts at its snapshot, which includes uncommitted entries if it comes from the backup of a stopped node.
+    return commitIndex > this.#startIndex ? commitIndex : Math.min(index, commitIndex);
   }
 }
