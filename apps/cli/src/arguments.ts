@@ -1,6 +1,7 @@
 import { parseAddress } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { InvalidArgumentError } from "commander";
+import { repeatable, type Collector } from "./repeated-options.ts";
 
 /** Parses a node id and its advertised address, such as `4=10.0.0.4:7104`. */
 export function parseMember(text: string): Member {
@@ -13,9 +14,10 @@ export function parseMember(text: string): Member {
   return { nodeId, host: address.host, port: address.port };
 }
 
-export function collectMembers(text: string, before: readonly Member[]): readonly Member[] {
-  return [...before, parseMember(text)];
-}
+export const collectMembers: Collector<readonly Member[]> = repeatable((text, before = []) => [
+  ...before,
+  parseMember(text),
+]);
 
 export function parseNodeId(text: string): number {
   return parsePositive(text, "Expected a node id.");
@@ -49,21 +51,25 @@ function parsePositive(text: string, problem: string): number {
 }
 
 /** Collects a repeatable `name=value` option. */
-export function appendPair(
-  text: string,
-  before: Readonly<Record<string, string>> = {},
-): Readonly<Record<string, string>> {
-  const at = text.indexOf("=");
-  if (at < 1) {
-    throw new InvalidArgumentError("Expected name=value.");
-  }
-  return { ...before, [text.slice(0, at)]: text.slice(at + 1) };
-}
+export const appendPair: Collector<Readonly<Record<string, string>>> = repeatable(
+  (text, before = {}) => {
+    const at = text.indexOf("=");
+    if (at < 1) {
+      throw new InvalidArgumentError("Expected name=value.");
+    }
+    const name = text.slice(0, at);
+    if (Object.hasOwn(before, name)) {
+      throw new InvalidArgumentError(`The name ${name} is given more than once.`);
+    }
+    return { ...before, [name]: text.slice(at + 1) };
+  },
+);
 
 /** Collects the values of a repeatable option. */
-export function append(text: string, before: readonly string[] = []): readonly string[] {
-  return [...before, text];
-}
+export const append: Collector<readonly string[]> = repeatable((text, before = []) => [
+  ...before,
+  text,
+]);
 
 export function splitList(text: string): string[] {
   return text.split(",").map((each) => each.trim());

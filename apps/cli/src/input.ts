@@ -32,3 +32,15 @@ export async function readInput(terminal: Terminal, file: string): Promise<Buffe
     throw fileError(file, error);
   }
 }
+
+/** Reads several files, in order. */
+export async function readFiles(
+  terminal: Terminal,
+  files: readonly string[],
+): Promise<Map<string, Buffer>> {
+  const contents = new Map<string, Buffer>();
+  for (const file of files) {
+    contents.set(file, await readInput(terminal, file));
+  }
+  return contents;
+}

@@ -15,6 +15,7 @@ import { registerRpcCommands } from "./rpc/rpc-commands.ts";
 import { registerServiceCommands } from "./service/service-commands.ts";
 import { registerSnapshotCommands } from "./snapshot/snapshot-commands.ts";
 import { runServer } from "@dt/server";
+import { rejectRepeats } from "./repeated-options.ts";
 import { notes } from "./help-notes.ts";
 
 const EXIT_CODES =
@@ -76,7 +77,7 @@ function mayMean(command: string, [first]: readonly string[]): boolean {
   return first === undefined || [command, "help", "-h", "--help", "completion"].includes(first);
 }
 
-/** Makes every command, including those of other packages, use the terminal and throw instead of exiting. */
+/** Makes every command, including those of other packages, use the terminal, throw instead of exiting, and reject repeated options. */
 function adopt(command: Command, context: CliContext): void {
   const { stdout, stderr } = context.terminal;
   command.exitOverride().configureOutput({
@@ -84,6 +85,7 @@ function adopt(command: Command, context: CliContext): void {
     writeErr: (text) => void stderr.write(text),
     outputError: (text, write) => write(text.replace(/^error: /u, "dt: ")),
   });
+  rejectRepeats(command);
   for (const child of command.commands) {
     adopt(child, context);
   }

@@ -18,7 +18,7 @@ import {
   type TreeProblem,
 } from "@dt/server/internal";
 import { CliError, fileError } from "./cli-error.ts";
-import { readInput } from "./input.ts";
+import { readFiles } from "./input.ts";
 import { printable, warn, type Terminal } from "./terminal.ts";
 
 export interface SourceOptions {
@@ -46,15 +46,15 @@ export async function readNodes(
   subject: string,
   options: SourceOptions,
 ): Promise<StoredNode[] | null> {
-  const sources = await readSources(terminal, path, options);
+  const sources = await readSources(terminal, [path], options);
   const { groups, notes } = groupSources(sources, prefix, subject, options, null);
   printNotes(terminal, notes);
   return groups.get("") ?? null;
 }
 
-/** The files at a path, in name order. */
+/** The files at some paths. A later file overrides an earlier one, and those of a directory are in name order. */
 export interface Sources {
-  readonly path: string;
+  readonly paths: readonly string[];
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -62,12 +62,26 @@ export function printNotes({ stderr }: Terminal, notes: readonly string[]): void
   notes.forEach((text) => warn(stderr, `dt: ${printable(text)}\n`));
 }
 
-/** Reads a file, stdin for `-`, or the settings files under a directory. Warns of the files that it skips. */
+/** Reads each path: a file, stdin for `-`, or the settings files under a directory. Warns of the files that it skips. */
 export async function readSources(
+  terminal: Terminal,
+  paths: readonly string[],
+  options: SourceOptions,
+): Promise<Sources> {
+  const names: string[] = [];
+  for (const path of paths) {
+    names.push(...(await selectFiles(terminal, path, options)));
+  }
+  // A file that is given twice counts at its last position.
+  const ordered = [...new Set(names.toReversed())].toReversed();
+  return { paths, files: await readFiles(terminal, ordered) };
+}
+
+async function selectFiles(
   terminal: Terminal,
   path: string,
   options: SourceOptions,
-): Promise<Sources> {
+): Promise<string[]> {
   const note = (text: string): void => printNotes(terminal, [text]);
   const skipped: string[] = [];
   const found = path === "-" ? [path] : await listFiles(terminal.cwd, path, skipped);
@@ -82,16 +96,12 @@ export async function readSources(
   if (skipped.length > 0) {
     note(`skipped, because the names are not those of settings files: ${skipped.join(", ")}`);
   }
-  const files = new Map<string, Uint8Array>();
-  for (const file of found.filter((each) => !hidden.includes(each))) {
-    files.set(file, await readInput(terminal, file));
-  }
-  return { path, files };
+  return found.filter((each) => !hidden.includes(each));
 }
 
 /** Merges the documents of each application and profile separately. Without `grouping`, all are in the group "". Throws like `readNodes`. */
 export function groupSources(
-  { path, files }: Sources,
+  { paths, files }: Sources,
   prefix: string,
   subject: string,
   options: SourceOptions,
@@ -127,7 +137,11 @@ export function groupSources(
       joined.getOrInsert(group, []).push({ file, tree: joinDocuments(trees, reading) ?? null });
     }
     for (const problem of reading.problems) {
-      problems.push(file === path ? problem : { ...problem, path: join(file, problem.path) });
+      problems.push(
+        paths.length === 1 && file === paths[0]
+          ? problem
+          : { ...problem, path: join(file, problem.path) },
+      );
     }
     reading.notes.forEach((text) => notes.push(`${file}: ${text}`));
   }

@@ -51,7 +51,7 @@ it.for([
   "diff pay/prod",
   "publish pay/prod --dry-run",
   "import repo --prefix next --dry-run",
-  "promote pay/prod far/away/copy --dry-run",
+  "promote pay/prod far/away/copy --copy-secret api --copy-secret db --dry-run",
 ])("dt config %s masks other spellings, and the keys of related namespaces", async (line) => {
   const { stdout, stderr } = await config(line, line.startsWith("get"));
   expect(stdout).toContain("******");
@@ -159,8 +159,8 @@ it("withholds a secret after promotions", async () => {
   await config("secret lab queue");
   await config("draft lab/web queue/name=hunter9");
   await config("publish lab/web");
-  await config("promote lab/web qa/web");
-  await config("promote qa/web live/web");
+  await config("promote lab/web qa/web --copy-secret queue");
+  await config("promote qa/web live/web --copy-secret queue");
   expect((await config("get live/web", true)).stdout).toBe("queue/name: ******\n");
   expect(await config("export live/web")).toMatchObject({ code: 2, stdout: "" });
 });

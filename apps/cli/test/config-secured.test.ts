@@ -236,3 +236,16 @@ it("names the permission that an instance of a profile lacks, and audits its rol
     .poll(() => run("root", "audit --action rollback --target team/app/qa"))
     .toMatch(/^TIME.*\n\S+ +scram:node +rollback .* ok .*automatic.*\n$/u);
 });
+
+it("keeps a secret for a pipeline that cannot read the namespace that marks it", async () => {
+  await run("root", "auth revoke team read config/application/releases/policy");
+  await run("root", "config secret application token");
+  await run("root", "config draft team/shop token=hunter5");
+  await run("root", "config publish team/shop");
+  for (const port of [1, 2]) {
+    const path = file("shop.yaml", `port: ${port}`);
+    const { stderr } = await finish("ci", `config publish team/shop --from ${path}`);
+    expect(stderr).toContain("lacks read permission on config/application");
+    expect(await run("root", "config get team/shop token --reveal")).toBe("hunter5");
+  }
+});

@@ -220,7 +220,7 @@ it("masks secret values in all output until they are revealed", async () => {
     "publish vault --wait",
     "who vault",
     "diff vault 1 2",
-    "promote vault vault-copy",
+    "promote vault vault-copy --copy-secret db --copy-secret port",
     "get vault-copy",
     "rollback vault --dry-run",
     "canary vault 1 --percent 50 --dry-run",

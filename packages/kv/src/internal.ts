@@ -17,6 +17,7 @@ export { commitChanges, type Origin, type PendingRelease } from "./releases/rele
 export { RolloutDriver } from "./releases/rollouts/rollout-driver.ts";
 export { SHARED } from "./releases/values/profile-secrets.ts";
 export * from "./releases/values/secrets.ts";
+export { keepSecrets, secretName, secretsIn } from "./releases/values/kept-secrets.ts";
 export {
   mayHaveSecret,
   recordsByNamespace,
@@ -63,7 +64,7 @@ export { MAX_KEY_BYTES } from "./store/byte-key.ts";
 export { MAX_VALUE_BYTES } from "./store/record.ts";
 export { type PartDigest, digestNext, digestPart } from "./store/part-digest.ts";
 export { addDirectoryCommands } from "./server/kv-commands.ts";
-export { diffValues } from "./releases/values/stored-values.ts";
+export { diffBytes, diffValues } from "./releases/values/stored-values.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { resolveRelease } from "./releases/records/canary-rule.ts";
 export { checker } from "./errors.ts";

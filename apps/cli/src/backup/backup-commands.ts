@@ -4,6 +4,7 @@ import { InvalidArgumentError, Option, type Command } from "commander";
 import { append, parseMember, parseNodeId, splitList } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../client/connect.ts";
+import { repeatable } from "../repeated-options.ts";
 import { outputOption } from "../output.ts";
 import { restoreCommand } from "./restore.ts";
 import { saveCommand } from "./save.ts";
@@ -33,13 +34,13 @@ export function registerBackupCommands(program: Command, context: CliContext): v
     )
     .option(
       "--without <groups>",
-      "groups to exclude, by id or kind, separated by commas",
+      "groups to exclude, by id or kind, separated by commas; repeatable",
       appendList,
       [],
     )
     .option(
       "--messages <topics>",
-      "topics whose messages and jobs are saved, separated by commas, or all, or none",
+      "topics whose messages and jobs are saved, separated by commas, or all, or none; repeatable",
       appendList,
       ALL_TOPICS,
     )
@@ -78,9 +79,10 @@ export function registerBackupCommands(program: Command, context: CliContext): v
 }
 
 /** A repeated option adds to its list. */
-function appendList(text: string, before: readonly string[]): readonly string[] {
-  return [...(before === ALL_TOPICS ? [] : before), ...splitList(text)];
-}
+const appendList = repeatable<readonly string[]>((text, before = []) => [
+  ...(before === ALL_TOPICS ? [] : before),
+  ...splitList(text),
+]);
 
 /** Parses `1=host:port,2=host:port` and sorts the members by id. */
 function parseMembers(text: string): readonly Member[] {

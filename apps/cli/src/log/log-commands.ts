@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { isCopy } from "@dt/raft-log-file/internal";
 import type { CliContext } from "../cli-context.ts";
 import { collectMembers, positiveInteger } from "../arguments.ts";
+import { repeatable } from "../repeated-options.ts";
 import { dumpLog } from "./dump.ts";
 import { recoverNode } from "./recover.ts";
 import { repairDirectory } from "./repair.ts";
@@ -104,9 +105,10 @@ export function registerLogCommands(program: Command, context: CliContext): void
     .action((directory, options) => recoverNode(context, directory, options));
 }
 
-function collectGroups(text: string, before: readonly number[] = []): readonly number[] {
-  return [...before, positiveInteger(text)];
-}
+const collectGroups = repeatable<readonly number[]>((text, before = []) => [
+  ...before,
+  positiveInteger(text),
+]);
 
 /** Adopts a copied data directory. Exits with 1 if it is a copy and `--yes` is missing. */
 async function adoptDirectory(

@@ -23,7 +23,11 @@ const INVALID = /[/\p{Cc}]|^(?:current|draft|history|instances|releases)$/u;
  * own. In a directory, `application-PROFILE.yml` belongs to a profile. So does `NAME-PROFILE.yml` for the namespace's last
  * segment, if `isSpring` is set or the directory has a file such as `application.yml`.
  */
-export function byProfile(path: string, namespace: string, isSpring: boolean): Grouping {
+export function byProfile(
+  paths: readonly string[],
+  namespace: string,
+  isSpring: boolean,
+): Grouping {
   const own = basename(namespace);
   return (files) => {
     const hasSpringFile = files.some((file) =>
@@ -31,7 +35,7 @@ export function byProfile(path: string, namespace: string, isSpring: boolean): G
     );
     const names = [...(isSpring || hasSpringFile ? [own] : []), ...SPRING_NAMES];
     return (file, documents, reading) => {
-      const stem = file === path && !isSpring ? "" : stemOf(file);
+      const stem = paths.includes(file) && !isSpring ? "" : stemOf(file);
       const name = stem === own ? undefined : names.find((each) => stem.startsWith(`${each}-`));
       const ofFile = name === undefined ? "" : stem.slice(name.length + 1);
       // The files of a profile may be published in that profile's namespace.

@@ -20,6 +20,7 @@ describe("the server's command line", () => {
     ["no file", []],
     ["an unknown flag", ["--config", "a", "--colour"]],
     ["a flag without its value", ["--config"]],
+    ["a repeated flag", ["--config", "a", "--config=b"]],
     ["an extra argument", ["--config", "a", "now"]],
   ])("is invalid with %s", (_name, argv) => {
     expect(parseServerCommand(argv).kind).toBe("wrong");

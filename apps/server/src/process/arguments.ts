@@ -47,11 +47,21 @@ const OPTIONS = {
 } as const;
 
 export function parseServerCommand(argv: readonly string[]): ServerCommand {
-  let values;
+  let values, tokens;
   try {
-    ({ values } = parseArgs({ args: [...argv], options: OPTIONS, strict: true }));
+    ({ values, tokens } = parseArgs({
+      args: [...argv],
+      options: OPTIONS,
+      strict: true,
+      tokens: true,
+    }));
   } catch (error) {
     return { kind: "wrong", message: messageOf(error) };
+  }
+  const names = tokens.flatMap((token) => (token.kind === "option" ? token.name : []));
+  const repeated = names.find((name, i) => names.indexOf(name) < i);
+  if (repeated !== undefined) {
+    return { kind: "wrong", message: `--${repeated} may be given only once` };
   }
   if (values.help === true) {
     return { kind: "help" };

@@ -20,6 +20,8 @@ export interface PublishProposal {
   readonly only?: CanaryTarget | undefined;
   /** Keys to mask in addition to the namespace's secret keys. */
   readonly secrets?: readonly string[] | undefined;
+  /** The secrets to delete if `values` lacks them. Default: all are kept. */
+  readonly deleteSecrets?: readonly string[] | undefined;
 }
 
 /** The instances that move from one release to another. Release 0 has no values. */
@@ -40,6 +42,8 @@ export interface Preview {
   readonly audiences: readonly Audience[];
   /** The keys that the draft inherits from a canary release and gives to instances outside that canary. */
   readonly canaryKeys: readonly string[];
+  /** The secret keys that the proposed values lack, and that keep their current values. */
+  readonly keptSecrets: readonly string[];
   /** The new or changed rules that match no running instance. */
   readonly unmatched: readonly CanaryRule[];
   /** The running rollout, if it continues after the change. */
@@ -62,7 +66,9 @@ interface PreviewInput {
   readonly valuesOf: (release: number) => Promise<StoredValues>;
 }
 
-export async function makePreview(input: PreviewInput): Promise<Omit<Preview, "violations">> {
+export async function makePreview(
+  input: PreviewInput,
+): Promise<Omit<Preview, "violations" | "keptSecrets">> {
   const { namespace, seen, assignment, instances, valuesOf } = input;
   const before = seen.current ?? UNASSIGNED;
   const audiences: Audience[] = [];

@@ -27,7 +27,7 @@ import {
 } from "./records/canary-rule.ts";
 import { followersOf, listInstances } from "./instances/listed-instances.ts";
 import { makePreview, type Preview, type PublishProposal } from "./preview.ts";
-import { markInProfiles, otherSecrets } from "./values/profile-secrets.ts";
+import { markInProfiles, otherSecrets, SHARED } from "./values/profile-secrets.ts";
 import { ReleaseKeys } from "./records/release-keys.ts";
 import {
   fromReleaseRecord,
@@ -57,7 +57,8 @@ import {
   type RollingAssignment,
   type RollingOptions,
 } from "./rollouts/rollout.ts";
-import { secretsOf } from "./values/secrets.ts";
+import { keepSecrets, type WithSecrets } from "./values/kept-secrets.ts";
+import { isSecret, secretsOf } from "./values/secrets.ts";
 import { isReordered, type StoredValues } from "./values/stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
@@ -70,7 +71,12 @@ const ASSIGN_RULES: OptionRules<AssignNote> = {
   comment: ANY,
   rolling: ANY,
 };
-const PUBLISH_RULES: OptionRules<PublishNote> = { ...ASSIGN_RULES, only: ANY, secrets: ANY };
+const PUBLISH_RULES: OptionRules<PublishNote> = {
+  ...ASSIGN_RULES,
+  only: ANY,
+  secrets: ANY,
+  deleteSecrets: ANY,
+};
 
 /** A key that a change depends on. The change is rejected if the key was modified after it was read. */
 type Precondition = "current" | "draft" | "policy";
@@ -129,7 +135,9 @@ export class Releases {
     const base = change === null ? 0 : (change.rules[0]?.release ?? change.release);
     const release = base === 0 ? null : await this.release(base);
     const entries = draft === null ? [] : this.#readDraft(draft);
-    const { related, isSharedDenied } = await otherSecrets(this.#kv, this.#keys);
+    const { related: read, denied } = await otherSecrets(this.#kv, this.#keys);
+    const related = [...read, ...((denied.length > 0 && release?.relatedSecrets) || [])];
+    const isSharedDenied = denied.includes(SHARED);
     return {
       current: change,
       base: release,
@@ -224,7 +232,8 @@ export class Releases {
       isNew ? assignNext(seen, proposal.only) : proposal,
     );
     assignment.rules.forEach(checkTarget);
-    const valuesOf = this.#reader(seen, isNew ? (proposal.values ?? seen.values) : undefined);
+    const next = isNew ? await this.nextValues(seen, proposal) : undefined;
+    const valuesOf = this.#reader(seen, next?.values);
     const { schema } = seen.policy;
     const secrets = secretsOf(seen);
     const preview = await makePreview({
@@ -238,6 +247,7 @@ export class Releases {
     });
     return {
       ...preview,
+      keptSecrets: next?.keptSecrets ?? [],
       violations: await this.#violations(schema, seen.current, assignment, valuesOf),
     };
   }
@@ -249,7 +259,10 @@ export class Releases {
     return pending.release;
   }
 
-  /** Publishes exactly these values, for example from a repository. The draft is kept for the next release. */
+  /**
+   * Publishes these values, for example from a repository. A secret that they lack keeps its value, unless it is in
+   * `deleteSecrets`. The draft is kept for the next release.
+   */
   async replace(seen: ReleaseState, values: StoredValues, note: PublishNote): Promise<Release> {
     const pending = await this.prepare(seen, values, note);
     await commitChanges(this.#kv, [pending]);
@@ -375,7 +388,7 @@ export class Releases {
     origin: Origin = {},
   ): Promise<PendingRelease> {
     checker.checkOptions(note, PUBLISH_RULES);
-    const values = given ?? seen.values;
+    const { values } = await this.nextValues(seen, { ...note, values: given });
     const preconditions: Precondition[] =
       given === undefined ? ["current", "draft", "policy"] : ["current", "policy"];
     const number = nextRelease(seen);
@@ -388,7 +401,15 @@ export class Releases {
     const { author, comment, timeMs } = change;
     const { mergedProfiles } = given === undefined ? (seen.base ?? { mergedProfiles: [] }) : origin;
     const { files = seen.base?.files } = origin;
-    const read = { ...(mergedProfiles && { mergedProfiles }), ...(files && { files }) };
+    const relatedSecrets = [...new Set(seen.relatedSecrets)].filter((mark) => {
+      const marks = [mark];
+      return values.keys().some((key) => isSecret(key, marks));
+    });
+    const read = {
+      ...(mergedProfiles && { mergedProfiles }),
+      ...(files && { files }),
+      ...(relatedSecrets.length > 0 && { relatedSecrets }),
+    };
     const release = makeRelease({ release: number, values, author, comment, timeMs, ...read });
     const writes: TxnOperation[] = [
       { op: "put", key: this.#keys.release(number), value: toReleaseRecord(release) },
@@ -406,6 +427,30 @@ export class Releases {
       writes.push({ op: "delete", key: this.#keys.release(old) });
     }
     return { namespace: this.namespace, seen, preconditions, writes, release, change };
+  }
+
+  /**
+   * Returns the values that a proposal would publish. Its instances keep the secrets that they have now.
+   * @internal
+   */
+  async nextValues(
+    seen: ReleaseState,
+    { values, only, secrets = [], deleteSecrets = [] }: PublishProposal,
+  ): Promise<WithSecrets> {
+    const marks = [...secretsOf(seen), ...secrets.map(checkedKey)];
+    if (values === undefined && deleteSecrets.length > 0) {
+      throw malformed("deleteSecrets does not apply to the draft; delete the keys with an edit");
+    }
+    if (values === undefined || marks.length === 0) {
+      return { values: values ?? seen.values, keptSecrets: [] };
+    }
+    const valuesOf = this.#reader(seen);
+    const replaced = await Promise.all(
+      movesBetween(seen.current ?? UNASSIGNED, assignNext(seen, only))
+        .filter(([, to]) => to === nextRelease(seen))
+        .map(([from]) => valuesOf(from)),
+    );
+    return keepSecrets(values, replaced, marks, deleteSecrets.map(checkedKey));
   }
 
   /** Returns a function that reads each release once. `next` has the values of the release that is not stored yet. */

@@ -1,6 +1,7 @@
-import type { StoredValues, ValueChange } from "@dt/kv";
-import { diffValues, maskChanges, secretsOf } from "@dt/kv/internal";
+import type { ReleaseState, StoredValues, ValueChange } from "@dt/kv";
+import { diffBytes, diffValues, maskChanges, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
+import { CliError } from "../../cli-error.ts";
 import type { ConnectOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
 import { print, type Terminal } from "../../terminal.ts";
@@ -36,6 +37,33 @@ export async function diffReleases(
     warnOfDeniedMarks(context.terminal, options.reveal || differences.length === 0 ? [] : [seen]);
     return maskChanges(differences, options.reveal ? [] : secretsOf(seen));
   });
+  await printChanges(context.terminal, changes, options.output);
+}
+
+/** Compares the releases that instances outside a canary run. A key that is secret in either namespace is masked in both. */
+export async function diffNamespaces(
+  context: CliContext,
+  from: string,
+  to: string,
+  options: DiffOptions,
+): Promise<void> {
+  const read = (namespace: string): Promise<readonly [ReleaseState, StoredValues]> =>
+    readReleases(context, namespace, options, async (releases, seen) => {
+      if (seen.current === null) {
+        throw new CliError({
+          code: "DT_CLI_NOT_FOUND",
+          key: `config/${namespace}`,
+          kind: "namespace",
+        });
+      }
+      const { release } = seen.current;
+      return [seen, release === 0 ? new Map() : (await releases.release(release)).values];
+    });
+  const [[first, before], [second, after]] = [await read(from), await read(to)];
+  const differences = diffBytes(before, after);
+  const masked = options.reveal || differences.length === 0 ? [] : [first, second];
+  warnOfDeniedMarks(context.terminal, masked);
+  const changes = maskChanges(differences, masked.flatMap(secretsOf));
   await printChanges(context.terminal, changes, options.output);
 }
 

@@ -43,13 +43,13 @@ const CHOICE = "pass --profiles to give each profile a namespace, or --no-profil
 /** Reads the values of a release as `dt kv import` reads them, and prints warnings. Throws DT_CLI_TREE with all problems. */
 export async function readDocuments(
   context: CliContext,
-  path: string,
+  paths: readonly string[],
   namespace: string,
   options: DocumentOptions,
 ): Promise<Documents> {
-  const sources = await readSources(context.terminal, path, options);
+  const sources = await readSources(context.terminal, paths, options);
   const read = (isSpring?: boolean): Documents => {
-    const grouping = isSpring === false ? null : byProfile(path, namespace, isSpring === true);
+    const grouping = isSpring === false ? null : byProfile(paths, namespace, isSpring === true);
     const [only] = toApplications(sources, options, grouping).values();
     if (only === undefined) {
       throw new Error("files with documents have no application");
@@ -69,8 +69,8 @@ export async function readDocuments(
   const names = profilesIn(() => read(true))?.filter((name) => !profiles.has(name));
   printNotes(context.terminal, notes);
   const isImplicit = options.profiles === undefined && names !== undefined && names.length > 0;
-  if (isImplicit && !isOpen && sources.files.has(path)) {
-    // The name of a single file, such as `application-prod.yml`, is no decision to merge that profile.
+  if (isImplicit && !isOpen && paths.every((path) => sources.files.has(path))) {
+    // The name of a file that is given by itself, such as `application-prod.yml`, is no decision to merge that profile.
     isGuess = true;
   } else if (isImplicit) {
     const why = isOpen && profiles.size === 0 ? `, as in the current release of ${namespace}` : "";
@@ -99,7 +99,7 @@ export function toApplications(
   grouping: Grouping | null,
   named?: readonly string[],
 ): Map<string, Documents> {
-  const subject = `${sources.path} cannot be published`;
+  const subject = `${sources.paths.join(", ")} cannot be published`;
   const typed = { ...options, keepsTypes: true };
   const { groups, documents, notes, isEmpty } = groupSources(sources, "", subject, typed, grouping);
   if (isEmpty) {

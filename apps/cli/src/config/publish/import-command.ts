@@ -19,6 +19,7 @@ interface ImportOptions extends NoteOptions {
   readonly prefix?: string;
   readonly normalizeNumbers?: boolean;
   readonly application: readonly string[];
+  readonly deleteSecret?: readonly string[];
 }
 
 /** Publishes a Spring Cloud Config repository in the namespaces `[PREFIX/]APPLICATION[/PROFILE]`. */
@@ -84,7 +85,7 @@ async function readRepository(terminal: Terminal, path: string): Promise<Sources
       `skipped, because they are not .yml, .yaml or .properties files: ${listNames(skipped)}`,
     ]);
   }
-  return { path, files };
+  return { paths: [path], files };
 }
 
 /** Warns of each recorded name with a dash, unless a shared file or document has its profile. */

@@ -11,7 +11,7 @@ const SHOWN_NAMES = 20;
 export async function printPreview(
   { stderr }: Terminal,
   stream: Terminal["stdout"],
-  { audiences, canaryKeys, unmatched, violations, rolloutWarning }: Preview,
+  { audiences, canaryKeys, keptSecrets, unmatched, violations, rolloutWarning }: Preview,
 ): Promise<void> {
   const isSplit = new Set(audiences.map(({ from }) => from)).size < audiences.length;
   for (const { from, to, changes } of audiences) {
@@ -37,6 +37,9 @@ export async function printPreview(
     warnings.push(rolloutWarning);
   }
   const lines = [
+    ...(keptSecrets.length === 0
+      ? []
+      : [`these secrets keep their values: ${listNames(keptSecrets)}`]),
     ...(moves.length === 0 ? ["no running instance moves"] : moves),
     ...warnings.map((warning) => `warning: ${warning}`),
   ];

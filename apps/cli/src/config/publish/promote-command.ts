@@ -1,18 +1,21 @@
-import { secretsOf } from "@dt/kv/internal";
+import { KvError } from "@dt/kv";
+import { isSecret, secretName, secretsIn, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { usageError } from "../../cli-error.ts";
 import { trimKey } from "../../kv/trim-key.ts";
 import { readRelease } from "../inspect/namespace-commands.ts";
-import { publishValues, type PublishOptions } from "./publish-command.ts";
+import { listNames } from "./preview-text.ts";
+import { publishValues, targetOf, type PublishOptions } from "./publish-command.ts";
 import { isWithin } from "../release-text.ts";
 import { checkExists, readReleases } from "../with-releases.ts";
 
 interface PromoteOptions extends PublishOptions {
   readonly release?: number;
   readonly keep: readonly string[];
+  readonly copySecret: readonly string[];
 }
 
-/** Publishes a release of one namespace in another. Its secret keys become secret there too. */
+/** Publishes a release of one namespace in another. Its secret keys become secret there too, and keep the values that they have there. */
 export async function promoteRelease(
   context: CliContext,
   from: string,
@@ -25,6 +28,8 @@ export async function promoteRelease(
     return { ...found, seen };
   });
   const kept = options.keep.map(trimKey);
+  const copied = options.copySecret.map(trimKey);
+  const deleted = options.deleteSecret?.map(trimKey) ?? [];
   const comment = options.comment || `promoted from ${from}, release ${source.release}`;
   await publishValues(context, to, { ...options, comment }, async (releases, target) => {
     const stable = target.current?.release ?? 0;
@@ -37,17 +42,47 @@ export async function promoteRelease(
     if (unknown !== undefined) {
       throw usageError(`--keep ${unknown}: neither namespace has this key`);
     }
-    const values = new Map([
-      ...[...source.values].filter(
+    const promoted = new Map(
+      [...source.values].filter(
         ([name]) => !kept.some((key) => isWithin(name, key) || isWithin(key, name)),
       ),
-      ...own.filter(([name]) => kept.some((key) => isWithin(name, key))),
-    ]);
+    );
     const { policy, relatedSecrets = [] } = source.seen;
     const masked = secretsOf(target);
     const unmasked = relatedSecrets.filter((key) => !masked.includes(key));
     const secrets = [...policy.secrets, ...unmasked];
+    const marks = [...masked, ...secrets];
+    const withheld = secretsIn(promoted, marks)
+      .map(([key]) => key)
+      .filter((key) => !isSecret(key, copied));
+    withheld.forEach((key) => promoted.delete(key));
+    const values = new Map([
+      ...promoted,
+      ...own.filter(([name]) => kept.some((key) => isWithin(name, key))),
+    ]);
+    const { keptSecrets } = await releases.nextValues(target, {
+      values,
+      secrets,
+      only: targetOf(options),
+      deleteSecrets: deleted,
+    });
+    const present = new Set(keptSecrets.map((key) => secretName(key, marks)));
+    rejectMissing(
+      to,
+      withheld.filter((key) => !present.has(secretName(key, marks)) && !isSecret(key, deleted)),
+    );
     const { mergedProfiles, files } = source;
     return { values, secrets, mergedProfiles, files };
   });
+}
+
+/** The promoted settings may need a secret, but the source's value may be wrong for the target. */
+function rejectMissing(target: string, keys: readonly string[]): void {
+  if (keys.length > 0) {
+    const problems = [
+      `${target} has no value for these secrets: ${listNames(keys)}`,
+      "publish its own values first, pass --copy-secret KEY for the source's value, or pass --delete-secret KEY for none",
+    ];
+    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
+  }
 }

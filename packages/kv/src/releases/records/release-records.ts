@@ -60,6 +60,8 @@ export interface Release {
   readonly mergedProfiles?: readonly string[] | undefined;
   /** The files that `dt config import` last read for this namespace, without their extensions. Empty if `--application` has named it. */
   readonly files?: readonly string[] | undefined;
+  /** The secret keys of related namespaces that covered a value at publication. They apply for a client that may not read those namespaces. */
+  readonly relatedSecrets?: readonly string[] | undefined;
 }
 
 /** An entry in the history of a namespace, with the assignment that it established. */
@@ -182,6 +184,7 @@ const RELEASE: Shape<ReleaseJson> = {
   hash: isText,
   mergedProfiles: optional(isTexts),
   files: optional(isTexts),
+  relatedSecrets: optional(isTexts),
   values: (value) => Array.isArray(value) && value.every(isEntry),
 };
 const EDIT: Shape<DraftEntryJson> = {

@@ -30,6 +30,8 @@ export interface PublishNote extends AssignNote {
   readonly only?: CanaryTarget | undefined;
   /** Marks these keys secret in the same transaction. Default: none. */
   readonly secrets?: readonly string[] | undefined;
+  /** For `replace`: the secrets at and below these keys are deleted if the new values lack them. Default: all are kept. */
+  readonly deleteSecrets?: readonly string[] | undefined;
 }
 
 /** The state of a namespace when it was read. A change based on it is rejected if the namespace has changed since. */
@@ -48,7 +50,7 @@ export interface ReleaseState {
   readonly policy: Policy;
   /**
    * The secret keys of the namespaces that Spring combines with this one: its parent, the shared `application`, and the same application without
-   * a label. They are masked here too. A namespace that the client may not read adds none.
+   * a label. They are masked here too. If the client may not read one, the keys that the base release records are added.
    */
   readonly relatedSecrets?: readonly string[] | undefined;
   /** Set if the client may not read the secret keys of `application`. It then cannot tell whether that namespace exists either. */

@@ -14,7 +14,8 @@ export const SHARED = "application";
 
 interface OtherSecrets {
   readonly related: readonly string[];
-  readonly isSharedDenied: boolean;
+  /** The namespaces whose secret keys the client may not read. */
+  readonly denied: readonly string[];
 }
 
 /** Returns the secret keys of the related namespaces, which include the parent. One that cannot be read has none. */
@@ -22,12 +23,13 @@ export async function otherSecrets(
   kv: Pick<KvClient, "get">,
   { namespace }: ReleaseKeys,
 ): Promise<OtherSecrets> {
-  let isSharedDenied = false;
+  const denied: string[] = [];
   const read = async (name: string): Promise<readonly string[]> => {
     const { policy } = new ReleaseKeys(name);
     const node = await kv.get(policy).catch((error: unknown) => {
-      isSharedDenied ||=
-        name === SHARED && error instanceof KvError && error.code === "DT_KV_DENIED";
+      if (error instanceof KvError && error.code === "DT_KV_DENIED") {
+        denied.push(name);
+      }
       throw error;
     });
     return readPolicy(policy, node).secrets;
@@ -37,7 +39,7 @@ export async function otherSecrets(
   );
   return {
     related: related.flatMap((secrets) => secrets ?? []),
-    isSharedDenied,
+    denied,
   };
 }
 

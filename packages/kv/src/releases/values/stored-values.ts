@@ -119,6 +119,13 @@ export function diffValues(before: StoredValues, after: StoredValues): ValueChan
     .toSorted((a, b) => comparePaths(a.key, b.key));
 }
 
+/** Like `diffValues` for two namespaces, whose values may have the same bytes but come from different kinds of source. */
+export function diffBytes(before: StoredValues, after: StoredValues): ValueChange[] {
+  return diffValues(before, after).filter(
+    (change) => !(change.before && change.after && change.before.equals(change.after)),
+  );
+}
+
 /** Whether the values differ, but only in which Spring sources override them. */
 export function isReordered(before: StoredValues, after: StoredValues): boolean {
   const changes = diffValues(before, after);

@@ -7,7 +7,13 @@ import type {
   Preview,
 } from "@dt/console/answers";
 import { KvError, Releases, type Assignment, type ReleaseState, type StoredValues } from "@dt/kv";
-import { resolveRelease, diffValues, canaryAssignment, secretsOf } from "@dt/kv/internal";
+import {
+  resolveRelease,
+  diffBytes,
+  diffValues,
+  canaryAssignment,
+  secretsOf,
+} from "@dt/kv/internal";
 import { z } from "zod";
 import { findLostFormats, isRejected } from "../../config/lost-formats.ts";
 import { HttpError } from "../../http-error.ts";
@@ -298,10 +304,7 @@ async function compareLive(
     secretsOf(state).forEach((key) => reveal || secrets.push(key));
     return valuesOf(releases, current.release);
   };
-  const changes = diffValues(await read(first), await read(second)).filter(
-    ({ before, after }) =>
-      !(before instanceof Buffer && after instanceof Buffer && before.equals(after)),
-  );
+  const changes = diffBytes(await read(first), await read(second));
   return withLines(showChanges(changes, secrets));
 }
 

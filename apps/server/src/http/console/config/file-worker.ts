@@ -65,7 +65,11 @@ async function read({ name, bytes }: ReadJob, state: Reading): Promise<PackedVal
   // A single document keeps its condition, which Spring evaluates.
   if (
     documents.length > 1 &&
-    byProfile(name, "", false)([name])(name, documents, state).some(({ profile }) => profile !== "")
+    byProfile(
+      [name],
+      "",
+      false,
+    )([name])(name, documents, state).some(({ profile }) => profile !== "")
   ) {
     return reject(
       "the file has documents for Spring profiles; publish it with dt config publish --from",

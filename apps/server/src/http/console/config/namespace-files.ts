@@ -1,5 +1,13 @@
 import { KvError, type DraftEdit, type ReleaseState, type StoredValues } from "@dt/kv";
-import { diffValues, isSecret, MASK, packValues, secretsOf, unpackValues } from "@dt/kv/internal";
+import {
+  diffValues,
+  isSecret,
+  keepSecrets,
+  MASK,
+  packValues,
+  secretsOf,
+  unpackValues,
+} from "@dt/kv/internal";
 import { keepTypes } from "../../../documents/release-values.ts";
 import { writeRelease, type ReleaseFormat } from "../../config/release-formats.ts";
 import { HttpError } from "../../http-error.ts";
@@ -30,7 +38,7 @@ export class NamespaceFiles {
     }
   }
 
-  /** Returns the edits that give the draft exactly the settings of a file, and the warnings about the file. */
+  /** Returns the edits that give the draft the settings of a file, and the warnings about the file. */
   async editsFor(
     state: ReleaseState,
     file: FileAction,
@@ -42,10 +50,11 @@ export class NamespaceFiles {
       bytes: Buffer.from(base64, "base64"),
       keySeparator,
     });
-    const changes = diffValues(
-      values,
-      unmasked(keepTypes(unpackValues(read.values), values), values, secretsOf(state)),
-    ).filter(
+    const given = unmasked(keepTypes(unpackValues(read.values), values), values, secretsOf(state));
+    // The editor shows each secret's line, so removing one there is explicit.
+    const next = keepSecrets(given, isImport ? [values] : [], secretsOf(state));
+    const kept = next.keptSecrets.map((key) => `${key}: the file lacks this secret, so it is kept`);
+    const changes = diffValues(values, next.values).filter(
       // The editor does not show types, so they are not what the user has changed.
       ({ before, after }) =>
         isImport || !(before instanceof Buffer && after instanceof Buffer && before.equals(after)),
@@ -58,7 +67,7 @@ export class NamespaceFiles {
         ? []
         : [after === null ? { op: "mkdir", key } : { op: "put", key, value: after }],
     );
-    return { edits: [...deletes, ...puts], notes: read.notes };
+    return { edits: [...deletes, ...puts], notes: [...read.notes, ...kept] };
   }
 }
 
