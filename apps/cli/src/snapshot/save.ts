@@ -56,6 +56,7 @@ export async function saveSnapshot(
       { groupId: group, meta, origin, warning },
       watched(content, progress),
     );
+    await handle.sync();
   } catch (error) {
     await rm(path, { force: true });
     throw error;

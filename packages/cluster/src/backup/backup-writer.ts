@@ -131,11 +131,12 @@ export class BackupWriter {
     return { head, index, bytes };
   }
 
-  /** Completes the file after the last group. */
+  /** Completes and syncs the file after the last group. */
   async end(): Promise<void> {
     if (this.#hasOthers) {
       await writeEnd(this.#handle, this.#parts);
     }
+    await this.#handle.sync();
   }
 }
 

@@ -9,6 +9,8 @@ import type { GroupEntry } from "../metadata/group-entry.ts";
 import { keepRestored } from "./restored-groups.ts";
 import { storeSnapshot, type SavedHead } from "./snapshot-file.ts";
 
+/** Each group waits for several syncs. */
+const CONCURRENT_GROUPS = 16;
 /** What a file system puts on a new volume. */
 const VOLUME_NAMES: readonly string[] = ["lost+found", ".snapshot", ".zfs"];
 /** A server of 0.6.0 with `node.id: auto` wrote this file before it had data. */
@@ -82,9 +84,7 @@ export async function makeDataDirectory(
     const data = await DataDirectory.open({ ...options, path: staging });
     try {
       await data.raiseLevel(Math.max(...groups.map(({ level }) => level)));
-      for (const group of groups) {
-        await fill(data, group);
-      }
+      await fillAll(data, groups);
     } finally {
       await data.close();
     }
@@ -121,6 +121,21 @@ async function moveContent(from: string, to: string): Promise<void> {
   await nodeFileSystem.syncDirectory(to);
   await rename(join(from, IDENTITY), join(to, IDENTITY));
   await removeTree(nodeFileSystem, from);
+}
+
+/** After a failure, it starts no other group, and waits for those in progress. */
+async function fillAll(data: DataDirectory, groups: readonly NewGroupData[]): Promise<void> {
+  const left = groups.toReversed();
+  const errors: unknown[] = [];
+  const work = async (): Promise<void> => {
+    for (let group; errors.length === 0 && (group = left.pop()) !== undefined;) {
+      await fill(data, group).catch((error: unknown) => errors.push(error));
+    }
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_GROUPS }, work));
+  if (errors.length > 0) {
+    throw errors[0];
+  }
 }
 
 async function fill(

@@ -4,8 +4,8 @@ import { RpcError } from "@dt/rpc";
 import type { HostPort } from "../address.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
 import { ServerError } from "../errors.ts";
-import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import type { TimeLimit } from "../time-limit.ts";
+import { CONFIG_GROUP_ID, PARTITION_KIND } from "../metadata/names.ts";
+import { TimeLimit } from "../time-limit.ts";
 import {
   reportGroup,
   type BackupWriter,
@@ -14,8 +14,10 @@ import {
   type SavedGroupSummary,
 } from "./backup-writer.ts";
 import { UNKNOWN_GROUP, type LeftOut, type NamedGroup } from "./omissions.ts";
-import { firstToSend, type Wanted } from "./source-node.ts";
+import { firstToSend, type Sending, type Wanted } from "./source-node.ts";
 import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-groups.ts";
+
+const REQUESTED_PARTITIONS = 16;
 
 export interface RunningCluster {
   readonly client: RaftClient;
@@ -34,30 +36,32 @@ export async function saveRunning(
   { client, addresses, time }: RunningCluster,
   wanted: WantedGroups,
 ): Promise<SavedCluster> {
-  const copy = async (
-    nodes: readonly HostPort[],
-    group: Wanted,
-    notes?: () => Promise<HeadNotes>,
-  ) => {
-    const sending = await firstToSend(nodes, group, client, time);
+  const copy = async (groupId: number, sending: Sending, notes?: () => Promise<HeadNotes>) => {
     try {
-      return await writer.write(group.groupId, sending.parts, notes);
+      return await writer.write(groupId, sending.parts, notes);
     } finally {
       sending.close();
     }
   };
   let others: ChosenGroups<RunningGroup> = { groups: [], leftOut: [] };
-  const { head } = await copy(addresses, { groupId: CONFIG_GROUP_ID, withLog: false }, async () => {
+  const config = await firstToSend(
+    addresses,
+    { groupId: CONFIG_GROUP_ID, withLog: false },
+    client,
+    time,
+  );
+  const { head } = await copy(CONFIG_GROUP_ID, config, async () => {
     // The snapshot has been taken, so this list has every group that its metadata names.
     others = await findGroups(client, time.leftMs(), wanted);
     return { hasAllSelected: true, ...(others.groups.length > 0 && { hasOthers: true }) };
   });
   const groups: SavedGroupSummary[] = [];
   const failed: Pick<LeftOut, "groupId" | "reason">[] = [];
-  for (const group of others.groups) {
-    time.renew();
+  const request = (group: RunningGroup & Wanted): Promise<Sending> =>
+    firstToSend(group.nodes, group, client, new TimeLimit(time.timeoutMs));
+  for (const [group, sending] of requestAhead(others.groups, request)) {
     try {
-      groups.push(reportGroup(group, group.withLog, await copy(group.nodes, group)));
+      groups.push(reportGroup(group, group.withLog, await copy(group.groupId, await sending)));
     } catch (error) {
       if (error instanceof RpcError && error.remoteCode === "DT_RAFT_INCOMPLETE") {
         throw asGroupRejection(error);
@@ -86,6 +90,37 @@ export async function saveRunning(
     }
   }
   return { head, groups, leftOut: others.leftOut, warnings: [], failed };
+}
+
+/**
+ * Yields each group with its stream. Partitions are requested ahead, so that the nodes take their small snapshots concurrently.
+ * Other groups are not: their snapshots can be large, and the offsets must be saved before the messages.
+ */
+function* requestAhead<G extends NamedGroup>(
+  groups: readonly G[],
+  request: (group: G) => Promise<Sending>,
+): Generator<[G, Promise<Sending>]> {
+  const requested = new Map<G, Promise<Sending>>();
+  try {
+    for (const [at, group] of groups.entries()) {
+      for (const next of groups.slice(
+        at,
+        at + (group.kind === PARTITION_KIND ? REQUESTED_PARTITIONS : 1),
+      )) {
+        // The caller gets the error in its turn.
+        requested.getOrInsertComputed(next, request).catch(() => {});
+      }
+      yield [group, requested.getOrInsertComputed(group, request)];
+      requested.delete(group);
+    }
+  } finally {
+    for (const sending of requested.values()) {
+      sending.then(
+        (each) => each.close(),
+        () => {},
+      );
+    }
+  }
 }
 
 async function findGroups(

@@ -55,7 +55,7 @@ export interface SavedEntries {
   readonly byteLength: number;
 }
 
-/** Appends a snapshot to the file. Resolves when it is synced. */
+/** Appends a snapshot to the file. The caller syncs it. */
 export async function writeSnapshotFile(
   handle: FileHandle,
   { groupId, meta, ...notes }: SavedHead,
@@ -94,13 +94,11 @@ async function writePart(
   const end = Buffer.alloc(4);
   end.writeUInt32BE(crc);
   await handle.writeFile(end);
-  await handle.sync();
 }
 
 /** Writes the end marker of a file whose first head has `hasOthers`. */
 export async function writeEnd(handle: FileHandle, count: number): Promise<void> {
   await handle.writeFile(endOf(count));
-  await handle.sync();
 }
 
 function endOf(count: number): Buffer {
