@@ -2,6 +2,7 @@ import {
   MqError,
   type MqClient,
   type Consumer,
+  type ReceivedMessage,
   type SeekTarget,
   type SkippedMessages,
 } from "@dt/mq";
@@ -103,6 +104,17 @@ export function tail(context: CliContext, topic: string, options: TailOptions): 
   });
 }
 
+function printAll(
+  stdout: Terminal["stdout"],
+  messages: readonly ReceivedMessage[],
+  output: "raw" | "json",
+): Promise<void> {
+  return print(
+    stdout,
+    Buffer.concat(messages.flatMap((message) => formatMessage(message, output))),
+  );
+}
+
 /** Prints up to each partition's offset in `ends`, or indefinitely if `ends` is empty. */
 async function printMessages(
   { terminal }: CliContext,
@@ -128,8 +140,7 @@ async function printMessages(
         .slice(0, left);
       start.note(messages);
       left -= messages.length;
-      const bytes = messages.flatMap((message) => formatMessage(message, output));
-      await print(terminal.stdout, Buffer.concat(bytes));
+      await printAll(terminal.stdout, messages, output);
       if (left === 0 || isOver()) {
         return;
       }
@@ -164,14 +175,9 @@ async function consumeAsMember(
   const close = (): void => void member.close().catch(() => {});
   const stop = new StopSignal();
   stop.signal.addEventListener("abort", close);
-  let left = count;
   try {
-    for await (const message of member) {
-      await print(stdout, Buffer.concat(formatMessage(message, output)));
-      if (--left === 0) {
-        // A break would leave this message unfinished, and the group would deliver it again.
-        close();
-      }
+    for await (const messages of member.batchesUpTo(count)) {
+      await printAll(stdout, messages, output);
     }
   } finally {
     await member.close().finally(() => stop.release());

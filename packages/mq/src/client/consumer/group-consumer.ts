@@ -152,14 +152,25 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * counts as processed when the loop requests the next one.
    */
   batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
-    return markLoop(this, this.#batches());
+    return this.batchesUpTo(Infinity);
   }
 
-  async *#batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
+  /** Like `batches`, but ends once `count` messages are processed. @internal */
+  batchesUpTo(count: number): AsyncGenerator<readonly ReceivedMessage[], void, void> {
+    return markLoop(this, this.#batches(count));
+  }
+
+  async *#batches(count: number): AsyncGenerator<readonly ReceivedMessage[], void, void> {
+    let left = count;
     for await (const run of this.#runs()) {
       if (run.hand(0)) {
-        yield run.messages;
-        run.hand(run.messages.length);
+        const messages = run.messages.length > left ? run.messages.slice(0, left) : run.messages;
+        yield messages;
+        run.hand(messages.length);
+        left -= messages.length;
+      }
+      if (left === 0) {
+        return;
       }
     }
   }
