@@ -1,6 +1,8 @@
+import { bisect } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import { offsetsOf } from "../../../partition/delayed-range.ts";
 import type { WorkQueue } from "../../../partition/work-queues.ts";
+import type { OffsetPage } from "../plan/unfinished-jobs.ts";
 import type { JobMessage } from "../plan/work-plan.ts";
 
 /** With more delayed jobs, the count stays an estimate. */
@@ -22,6 +24,8 @@ export class DelayedJobs {
   readonly #queue: WorkQueue;
   readonly #dueMs = new Map<number, number>();
   readonly #release: NodeJS.Timeout;
+  /** The messages that have a due time, ascending, whether or not they are jobs. Those that the queue has read may be missing. */
+  readonly #timed: number[] = [];
   #endOffset = 0;
   /** The offset of the last message with an id or for a single queue. */
   #lastConditional = -1;
@@ -32,13 +36,32 @@ export class DelayedJobs {
     DelayedJobs.#all.set(queue, this);
   }
 
+  static find(queue: WorkQueue): DelayedJobs | undefined {
+    return DelayedJobs.#all.get(queue);
+  }
+
   static of(queue: WorkQueue): DelayedJobs {
-    return DelayedJobs.#all.get(queue) ?? new DelayedJobs(queue);
+    return DelayedJobs.find(queue) ?? new DelayedJobs(queue);
+  }
+
+  /** Returns up to `count` unread messages from `from` on that may be delayed. Null if `update` has not come that far. */
+  page(from: number, count: number): OffsetPage | null {
+    if (from >= this.#endOffset) {
+      return null;
+    }
+    const at = this.#indexOf(from);
+    const nextOffset = Math.min(this.#timed[at + count] ?? Infinity, this.#endOffset);
+    return { offsets: Float64Array.from(this.#timed.slice(at, at + count)), nextOffset };
+  }
+
+  #indexOf(offset: number): number {
+    return bisect(0, this.#timed.length, (at) => (this.#timed[at] ?? 0) < offset);
   }
 
   /** Reads the new messages. Resolves with whether all before `endOffset` are known. */
   async update(endOffset: number, scan: Scan): Promise<boolean> {
     this.#release.refresh();
+    this.#timed.splice(0, this.#indexOf(this.#queue.nextOffset));
     for (let left = MAX_PAGES; left > 0 && this.#endOffset < endOffset; left--) {
       if (this.#dueMs.size >= MAX_JOBS) {
         break;
@@ -63,6 +86,9 @@ export class DelayedJobs {
 
   /** Call for each message that `update` reads. */
   see({ offset, headers }: JobMessage): void {
+    if (headers.dueMs > 0 && offset > (this.#timed.at(-1) ?? -1)) {
+      this.#timed.push(offset);
+    }
     if (headers.idHash !== null || headers.deliverTo !== undefined) {
       this.#lastConditional = Math.max(this.#lastConditional, offset);
     }

@@ -314,7 +314,20 @@ export class QueueOperations {
     const finished = await this.#outcomes.countFinished(name);
     const queue = this.#stored(name);
     const delayed = queue && DelayedJobs.of(queue);
-    const isRead = await delayed?.update(this.#partition.state.nextOffset, (offset, visit) =>
+    const isRead =
+      delayed && (await this.#readDelayed(name, delayed, this.#partition.state.nextOffset));
+    const { startOffset, nextOffset } = this.#partition.state;
+    const isExact = isRead === true && delayed?.maySkip(startOffset, nextOffset) === false;
+    const { settings, counts } = this.#status(name);
+    const moved = delayed?.correction(startOffset, this.#partition.timeMs()) ?? 0;
+    counts.delayed += moved;
+    counts.waiting -= moved;
+    return { settings, counts, details: { ...finished, isExact } };
+  }
+
+  /** See `DelayedJobs.update`. */
+  #readDelayed(name: string, delayed: DelayedJobs, endOffset: number): Promise<boolean> {
+    return delayed.update(endOffset, (offset, visit) =>
       this.#scan(
         name,
         { states: ["delayed"], offset, endOffset: null },
@@ -325,13 +338,6 @@ export class QueueOperations {
         (message) => delayed.see(message),
       ),
     );
-    const { startOffset, nextOffset } = this.#partition.state;
-    const isExact = isRead === true && delayed?.maySkip(startOffset, nextOffset) === false;
-    const { settings, counts } = this.#status(name);
-    const moved = delayed?.correction(startOffset, this.#partition.timeMs()) ?? 0;
-    counts.delayed += moved;
-    counts.waiting -= moved;
-    return { settings, counts, details: { ...finished, isExact } };
   }
 
   async #duplicates(wanted: QueueRequest<"duplicates">): Promise<QueueReply<"duplicates">> {
@@ -353,6 +359,16 @@ export class QueueOperations {
   }
 
   async #list(wanted: QueueRequest<"list">): Promise<JobList> {
+    const { queue: name, states, offset: from } = wanted;
+    const queue = this.#stored(name);
+    if (queue !== undefined && states.includes("delayed") && !states.includes("waiting")) {
+      const first = Math.max(from, queue.nextOffset);
+      await this.#readDelayed(
+        name,
+        DelayedJobs.of(queue),
+        Math.min(first + 1, this.#partition.state.nextOffset),
+      );
+    }
     const jobs: ListedJob[] = [];
     let bytes = 0;
     const nextOffset = await this.#scan(wanted.queue, wanted, ({ offset }, status, open) => {
@@ -383,7 +399,15 @@ export class QueueOperations {
       const from = Math.max(span.offset, startOffset);
       const queue = this.#stored(name) ?? newQueue([]);
       let view = this.viewOf(name);
-      const page = candidates(queue, span.states, from, endOffset, MAX_SCANNED, view.nowMs);
+      const page = candidates(
+        queue,
+        span.states,
+        from,
+        endOffset,
+        MAX_SCANNED,
+        view.nowMs,
+        DelayedJobs.find(queue),
+      );
       let next = page.nextOffset;
       let batch = null as OpenBatch | null;
       let openedBytes = 0;

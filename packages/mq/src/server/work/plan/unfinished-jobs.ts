@@ -22,7 +22,7 @@ export interface OffsetPage {
 
 /**
  * Returns up to `count` offsets in [from, endOffset) that may be jobs in one of `states`, without reading the log.
- * `from` must not be before the partition's start.
+ * `from` must not be before the partition's start. `delayed` can narrow down the unread messages that may be delayed.
  */
 export function candidates(
   { open, ranges, control, nextOffset }: WorkQueue,
@@ -31,6 +31,7 @@ export function candidates(
   endOffset: number,
   count: number,
   nowMs: number,
+  delayed?: { page(from: number, count: number): OffsetPage | null },
 ): OffsetPage {
   const hasWaiting = states.includes("waiting");
   const hasDelayed = states.includes("delayed");
@@ -58,8 +59,12 @@ export function candidates(
       found.push(...offsetsOf(range).filter((offset) => offset >= from));
     }
   }
-  if (hasWaiting || hasDelayed) {
-    const first = Math.max(from, nextOffset);
+  const first = Math.max(from, nextOffset);
+  const timed = hasDelayed && !hasWaiting ? delayed?.page(first, count) : null;
+  if (timed) {
+    end = Math.min(end, timed.nextOffset);
+    timed.offsets.forEach((offset) => found.push(offset));
+  } else if (hasWaiting || hasDelayed) {
     end = Math.min(end, first + count);
     for (let offset = first; offset < end; offset++) {
       found.push(offset);
