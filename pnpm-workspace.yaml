@@ -29,6 +29,7 @@ catalog:
   "@codemirror/search": 6.7.3
   "@codemirror/state": 6.7.6
   "@codemirror/view": 6.45.0
+  "@exodus/bytes": 1.16.0
   "@grpc/grpc-js": 1.14.7
   "@seriousme/openapi-schema-validator": 2.12.0
   "@lezer/highlight": 1.2.5
@@ -46,6 +47,7 @@ catalog:
   cloud-config-client: 1.6.2
   commander: 15.1.0
   croner: 11.2.3
+  diff: 10.0.1
   dot-properties: 1.1.2
   etcd3: 1.1.2
   fast-check: 5.0.1
@@ -71,6 +73,7 @@ catalog:
   rolldown: 1.6.0
   selfsigned: 5.5.0
   smol-toml: 1.9.1
+  string-width: 9.0.0
   strip-json-comments: 5.1.0
   ts-proto: 2.23.11
   turbo: 2.11.20

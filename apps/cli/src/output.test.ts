@@ -14,6 +14,7 @@ it("pads columns to the display width of their cells", () => {
       "       lines\n" +
       "plain         3\n",
   );
+  expect(formatTable(["key", "n"], [["ที่นี่", 1]])).toBe("KEY  N\nที่นี่   1\n");
   expect(formatTable(["key", "value"], [])).toBe("KEY  VALUE\n");
 });
 

@@ -1,4 +1,6 @@
+import { createRequire } from "node:module";
 import { Option } from "commander";
+import type stringWidth from "string-width";
 import type { CliContext } from "./cli-context.ts";
 import { print, printableLines } from "./terminal.ts";
 
@@ -53,17 +55,13 @@ function linesOf(row: readonly (string | number)[]): string[][] {
 }
 
 const PLAIN = /^[ -~]*$/u;
-/** Zero-width characters: control characters and combining accents. */
-const NARROW = /[\p{Cc}\u0300-\u036F]/gu;
-/** Double-width characters: emoji and East Asian scripts. */
-const WIDE =
-  /\p{RGI_Emoji}|[\u1100-\u115F\u2329\u232A\u2E80-\u303E\u3040-\uA4C6\uA960-\uA97C\uAC00-\uD7A3\uF900-\uFAFF\uFE10-\uFE19\uFE30-\uFE6B\uFF01-\uFF60\uFFE0-\uFFE6\u{1F200}-\u{1F251}\u{20000}-\u{3FFFD}]/gv;
+const require = createRequire(import.meta.url);
 
-/** Returns the width of a line in terminal columns. */
+/** Returns the width of a line in terminal columns. The library is loaded late, because it would slow the start of every command. */
 function widthOf(text: string): number {
   return PLAIN.test(text)
     ? text.length
-    : Array.from(text.replace(WIDE, "  ").replace(NARROW, "")).length;
+    : (require("string-width") as { default: typeof stringWidth }).default(text);
 }
 
 /** Also escapes DEL and the C1 controls, which `JSON.stringify` leaves unchanged. */

@@ -36,6 +36,7 @@ export async function createProgram(
         "In a terminal, destructive commands ask for confirmation unless you pass `--yes`, and control " +
           "characters are printed as escapes. Raw output to a pipe or file is exact. Most commands print JSON " +
           "with `-o json`.",
+        "An option may be given once, unless its help says that it can be repeated.",
       ),
     )
     .version(versionOfPackage(), "-V, --version", "print the version")

@@ -1,6 +1,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import {
+  excessOf,
   flattenTree,
   type StoredNode,
   overlay,
@@ -17,6 +18,7 @@ import {
   type Tree,
   type TreeProblem,
 } from "@dt/server/internal";
+import { InvalidArgumentError, Option } from "commander";
 import { CliError, fileError } from "./cli-error.ts";
 import { readFiles } from "./input.ts";
 import { printable, warn, type Terminal } from "./terminal.ts";
@@ -24,12 +26,28 @@ import { printable, warn, type Terminal } from "./terminal.ts";
 export interface SourceOptions {
   /** The format of every file. Default: inferred from each file's name, or else YAML. */
   readonly format?: SourceFormat;
+  /** The encoding of files without a byte order mark. Default: UTF-8. */
+  readonly encoding?: string;
   readonly keySeparator?: string;
   readonly normalizeNumbers?: boolean;
   /** See `Reading`. */
   readonly keepsTypes?: boolean;
   /** Reads the hidden env files of a directory even if it has files of other formats. */
   readonly includeHidden?: boolean;
+}
+
+/** The `--encoding` option of the commands that read documents. */
+export function encodingOption(): Option {
+  return new Option(
+    "--encoding <name>",
+    "encoding of the files that have no byte order mark, such as windows-1252 (default: utf-8)",
+  ).argParser((name) => {
+    try {
+      return new TextDecoder(name).encoding;
+    } catch {
+      throw new InvalidArgumentError("Expected an encoding, such as windows-1252 or utf-16le.");
+    }
+  });
 }
 
 const SPREADSHEET = /\.(?:csv|tsv|xlsx?|ods)$/iu;
@@ -121,7 +139,7 @@ export function groupSources(
   const assign = grouping?.([...files.keys()]);
   let isEmpty = true;
   for (const [file, bytes] of files) {
-    const reading = startReading([], options);
+    const reading = startReading([], { encoding: "utf-8", ...options });
     const format = options.format ?? formatOfFile(file);
     const documents = readTrees(bytes, format ?? "yaml", reading, assign !== undefined);
     isEmpty &&= documents.length === 0;
@@ -151,7 +169,11 @@ export function groupSources(
         layers.map((each) => each.tree),
         (key, index) => replaced.push(`${key} (${layers[index]?.file})`),
       );
-      return [group, flattenTree(tree, prefix, problems)];
+      const excess = excessOf([tree], options.keepsTypes === true);
+      if (excess !== null) {
+        problems.push({ path: "", message: excess });
+      }
+      return [group, excess === null ? flattenTree(tree, prefix, problems) : []];
     }),
   );
   if (problems.length > 0) {

@@ -50,16 +50,3 @@ export function print(stream: Terminal["stdout"], text: string | Uint8Array): Pr
 export function warn(stderr: Terminal["stderr"], text: string): void {
   stderr.write(printableLines(text));
 }
-
-/** Reads up to the end of the first line, without waiting for more. */
-export async function readLine(stream: Readable): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream) {
-    const bytes = Buffer.from(chunk as Uint8Array);
-    chunks.push(bytes);
-    if (bytes.includes(0x0a)) {
-      break;
-    }
-  }
-  return Buffer.concat(chunks);
-}

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { connect, connectSettings, Releases } from "@dt/kv";
 import { startCluster } from "@dt/server";
@@ -27,7 +27,7 @@ async function must(...lines: string[]): Promise<void> {
   }
 }
 
-function file(name: string, text: string): string {
+function file(name: string, text: string | Buffer): string {
   mkdirSync(dirname(join(cwd, name)), { recursive: true });
   writeFileSync(join(cwd, name), text);
   return name;
@@ -151,6 +151,25 @@ it("merges repeated files as layers, in the order of the options", async () => {
   });
   const broken = await config(`publish layers --from z-base.yaml --from ${file("bad.json", "{")}`);
   expect(broken.stderr).toContain("bad.json: not JSON");
+});
+
+it.for([
+  ["windows-1252", Buffer.from("price=5 \x80", "latin1"), "5 €"],
+  ["utf-16le", Buffer.from("price=5", "utf16le"), "5"],
+] as const)("reads a file in %s only with --encoding", async ([encoding, bytes, price]) => {
+  const path = file(`${encoding}/${encoding}.properties`, bytes);
+  for (const line of [`publish ${encoding} --from ${path}`, `import ${encoding}`]) {
+    expect((await config(line)).stderr).toContain(`--encoding ${encoding}`);
+    await must(`${line} --encoding ${encoding}`);
+    expect(await valuesOf(encoding)).toEqual({ price });
+  }
+});
+
+it("stops reading a file at the limit", async () => {
+  truncateSync(join(cwd, file("huge.yaml", "")), 2 ** 33);
+  for (const line of ["publish huge --from huge.yaml", "list --user a --password-file huge.yaml"]) {
+    expect((await config(line)).stderr).toMatch(/huge.yaml: .* larger than the limit of 128 MiB/u);
+  }
 });
 
 it("compares two namespaces, and masks a key that either one marks", async () => {

@@ -238,13 +238,13 @@ it("names the permission that an instance of a profile lacks, and audits its rol
 });
 
 it("keeps a secret for a pipeline that cannot read the namespace that marks it", async () => {
-  await run("root", "auth revoke team read config/application/releases/policy");
+  await run("root", "auth grant editor write config/team/shop");
   await run("root", "config secret application token");
   await run("root", "config draft team/shop token=hunter5");
   await run("root", "config publish team/shop");
   for (const port of [1, 2]) {
     const path = file("shop.yaml", `port: ${port}`);
-    const { stderr } = await finish("ci", `config publish team/shop --from ${path}`);
+    const { stderr } = await finish("ann", `config publish team/shop --from ${path}`);
     expect(stderr).toContain("lacks read permission on config/application");
     expect(await run("root", "config get team/shop token --reveal")).toBe("hunter5");
   }

@@ -110,7 +110,7 @@ describe("import and export", () => {
 
   it.each([
     ["values", "x", /the document has more than 1000000 leaves/u],
-    ["an unstorable value", String.raw`"\ud800"`, /the string is not valid Unicode/u],
+    ["an unstorable value", String.raw`"\ud800"`, /the document has more than 1000000 leaves/u],
     ["an invalid key", "{[]: 1}", /a map or a list cannot be a key/u],
   ])("reject aliases that expand to a billion copies of %s", async (_name, leaf, message) => {
     const argv = ["kv", "import", "-", "--prefix", "copies"];

@@ -194,7 +194,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     expect(stderr.match(/may require TLS|not signed by a trusted CA/gu)).toHaveLength(1);
   });
 
-  it("accepts a password file with a trailing space, also with a single endpoint", async () => {
+  it("says that a rejected password ends in a space", async () => {
     file("blank.password", "wonderland \n");
     const [node] = cluster.nodes;
     const env = {
@@ -204,7 +204,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
       DT_PASSWORD_FILE: "blank.password",
     };
     const got = await run(["kv", "get", "app/host"], { cwd: directory, env });
-    expect(got).toMatchObject({ code: CliExit.ok, stderr: "" });
+    expect(got.stderr).toMatch(/DT_RPC_UNAUTHENTICATED.*ends in a space/su);
   });
 
   it("rejects a user that claims to be a member", async () => {

@@ -57,7 +57,11 @@ export async function runServer(argv: readonly string[], deps: ServerDeps = {}):
     const others = ids === "" ? "joining an existing cluster" : `members ${ids}`;
     const found = `${command.file} is valid: ${node} of cluster ${clusterId}, ${others}\n`;
     process.stdout.write(found);
-    for (const { file, toMs } of endingSoon(new Security(config.security).validities, Date.now())) {
+    const { passwordWarning, validities } = new Security(config.security);
+    if (passwordWarning !== null) {
+      process.stderr.write(`dt server: warning: ${passwordWarning}\n`);
+    }
+    for (const { file, toMs } of endingSoon(validities, Date.now())) {
       const end = new Date(toMs).toISOString();
       process.stderr.write(`dt server: warning: the certificate in ${file} expires at ${end}\n`);
     }

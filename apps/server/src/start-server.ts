@@ -63,6 +63,9 @@ export async function startServer(
     "cannot load keys and credentials",
     () => new Security(given.security),
   );
+  if (security.passwordWarning !== null) {
+    logger.warn({}, security.passwordWarning);
+  }
   if (given.http?.console === true) {
     await startStep(
       ExitCode.config,

@@ -4,9 +4,10 @@ import type { Command } from "commander";
 import { saslPrep } from "@dt/rpc/internal";
 import { passwordIn } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
-import { readInput } from "../input.ts";
+import { chunksOf } from "../input.ts";
 import { askSecrets, canAsk } from "../prompt.ts";
-import { print, readLine, type Terminal } from "../terminal.ts";
+import { readLines } from "../read-lines.ts";
+import { print, type Terminal } from "../terminal.ts";
 import { registerPermissionCommands } from "./permission-commands.ts";
 import { usageError, fileError } from "../cli-error.ts";
 
@@ -59,8 +60,10 @@ async function readPassword(terminal: Terminal, user: string, file: string): Pro
     }
     return password;
   }
-  const text = file === STDIN ? await readLine(terminal.stdin) : await readInput(terminal, file);
-  return passwordIn(text.toString("utf8"));
+  for await (const { bytes } of readLines(chunksOf(terminal, file))) {
+    return passwordIn(bytes.toString());
+  }
+  return "";
 }
 
 async function printToken({ terminal }: CliContext, name: string): Promise<void> {

@@ -130,7 +130,7 @@ export async function withClient<T>(
       const viewMs = Math.min(VIEW_TIMEOUT_MS, Math.max(MIN_VIEW_MS, time.leftMs()));
       const view = await probe.view(viewMs);
       const isLeaderless = error.code === "DT_RAFT_NO_LEADER" && view.nodes.some(isReachable);
-      context.advice ??= adviceOnAddresses(view);
+      context.advice ??= probe.adviceOnLogin(error) ?? adviceOnAddresses(view);
       context.advice ??= isLeaderless ? ADVICE_WITHOUT_LEADER : null;
       context.advice ??= view.nodes.some(isReachable) ? null : await explain();
       throw new CallFailure(error, view, endpoints.from, isRead);

@@ -1,9 +1,11 @@
 import { connect } from "node:tls";
 import type { HostPort } from "@dt/cluster";
 import { formatAddress, within } from "@dt/cluster/internal";
-import type { RaftClient } from "@dt/raft";
-import { RpcClient, RpcError, type ClientOptions } from "@dt/rpc";
-import { isPermanentFailure, sharedLookup } from "@dt/rpc/internal";
+import { RaftError, type RaftClient } from "@dt/raft";
+import { RpcError, type ClientOptions } from "@dt/rpc";
+import { isPermanentFailure } from "@dt/rpc/internal";
+import { endsInSpace } from "@dt/server/internal";
+import { nameCall } from "../failure.ts";
 import {
   findUnlistedLeader,
   viewCluster,
@@ -50,6 +52,9 @@ function speaksTls({ host, port }: HostPort): Promise<boolean> {
     socket.on("close", () => end(false));
   });
 }
+
+const ADVICE_ON_SPACE =
+  "the password in the file ends in a space: remove it, unless it is part of the password";
 
 /** How long to wait for another node to accept the client after one has rejected it. */
 const OTHERS_MS = 500;
@@ -117,6 +122,14 @@ export class ConnectionProbe {
     });
   }
 
+  /** Returns a hint if the error may be caused by a stray space in the password file. */
+  adviceOnLogin(error: unknown): string | null {
+    const { code } = nameCall(error instanceof RaftError ? error.cause : error);
+    return code === "DT_RPC_UNAUTHENTICATED" && endsInSpace(this.#rpc.auth)
+      ? ADVICE_ON_SPACE
+      : null;
+  }
+
   /** Fetches every node's status. The timeout includes connecting, because a hung node may still accept connections. */
   async view(timeoutMs: number): Promise<ClusterView> {
     const given = await this.#viewOf(this.#addresses, timeoutMs);
@@ -147,26 +160,10 @@ export class ConnectionProbe {
         return { error, advice };
       }
       if (isRejection(error)) {
-        return (await this.#isAccepted(address)) ? null : { error, advice };
+        return { error, advice: this.adviceOnLogin(error) };
       }
     }
     return null;
-  }
-
-  /** Credentials may have a fallback form, such as a password without trailing white space. */
-  async #isAccepted({ host, port }: HostPort): Promise<boolean> {
-    await using client = new RpcClient({
-      lookup: sharedLookup,
-      ...this.#rpc,
-      address: { host, port },
-    });
-    try {
-      await client.connect();
-      return true;
-    } catch {
-      // Rejected again, for the known reason.
-      return false;
-    }
   }
 }
 

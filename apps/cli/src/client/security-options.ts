@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import {
   RpcClient,
@@ -10,7 +10,7 @@ import {
   type ClientTls,
 } from "@dt/rpc";
 import type { Command } from "commander";
-import { passwordLogin } from "@dt/server/internal";
+import { passwordLogin, readLimitedFile } from "@dt/server/internal";
 import type { Terminal } from "../terminal.ts";
 import { usageError, fileError } from "../cli-error.ts";
 
@@ -60,8 +60,7 @@ export function withSecurityOptions(command: Command): Command {
     .option("--user <name>", "log in as this user, with a password (or DT_USER)")
     .option(
       "--password-file <file>",
-      "file whose first line is the password for --user (or DT_PASSWORD_FILE); a rejected password is " +
-        "retried without trailing spaces",
+      "file whose first line is the password for --user (or DT_PASSWORD_FILE)",
     )
     .option(
       "--token-file <file>",
@@ -193,7 +192,7 @@ function readText(file: string, terminal: Terminal): string {
     throw usageError("expected the name of a file, but an option or variable has its PEM content");
   }
   try {
-    return readFileSync(resolve(terminal.cwd, file), "utf8");
+    return readLimitedFile(resolve(terminal.cwd, file)).toString();
   } catch (error) {
     throw fileError(file, error);
   }

@@ -33,8 +33,8 @@ export function registerMqCommands(program: Command, context: CliContext): void 
     .addHelpText(
       "after",
       notes(
-        "`--format json` reads the output of `dt mq consume -o json`. The line formats accept CRLF, a byte " +
-          "order mark and UTF-16. `--format whole` keeps every byte.",
+        "`--format json` reads the output of `dt mq consume -o json`. The line formats accept CRLF, and UTF-8 or UTF-16 with a byte " +
+          "order mark. `--format whole` keeps every byte.",
         "An invalid line stops the command, which reports the line number and how many messages are stored.",
       ),
     )

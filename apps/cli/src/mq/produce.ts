@@ -1,18 +1,15 @@
-import { createReadStream } from "node:fs";
-import { resolve } from "node:path";
-import type { Readable } from "node:stream";
-import { buffer } from "node:stream/consumers";
 import { definedFields } from "@dt/codec/internal";
 import { asJob, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
-import { CliError, usageError, fileError, messageOf } from "../cli-error.ts";
+import { CliError, usageError, messageOf } from "../cli-error.ts";
 import type { ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
+import { chunksOf, readInput } from "../input.ts";
 import { printOutput } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
+import { readLines } from "../read-lines.ts";
 import type { Terminal } from "../terminal.ts";
 import { parseMessage } from "./parse-message.ts";
-import { readLines } from "./read-lines.ts";
 import { withMq } from "./with-mq.ts";
 
 export const INPUT_FORMATS = ["lines", "json", "whole"] as const;
@@ -231,25 +228,19 @@ function untriedCheck(): (message: Message) => boolean {
 
 async function* readMessages(
   terminal: Terminal,
-  { file, format, skipEmptyLines }: ProduceOptions,
+  { file = "-", format, skipEmptyLines }: ProduceOptions,
 ): AsyncGenerator<InputMessage> {
-  const isInput = file === undefined || file === "-";
-  const stream: Readable = isInput ? terminal.stdin : createReadStream(resolve(terminal.cwd, file));
-  try {
-    if (format === "whole") {
-      yield { value: await buffer(stream) };
-      return;
+  if (format === "whole") {
+    yield { value: await readInput(terminal, file) };
+    return;
+  }
+  for await (const line of readLines(chunksOf(terminal, file))) {
+    if (skipEmptyLines && line.bytes.length === 0) {
+      continue;
     }
-    for await (const line of readLines(stream, format === "json")) {
-      if (skipEmptyLines && line.bytes.length === 0) {
-        continue;
-      }
-      const message = format === "lines" ? { value: line.bytes } : parseMessage(line);
-      if (message !== null) {
-        yield { ...message, line: line.number };
-      }
+    const message = format === "lines" ? { value: line.bytes } : parseMessage(line);
+    if (message !== null) {
+      yield { ...message, line: line.number };
     }
-  } catch (error) {
-    throw error instanceof CliError || isInput ? error : fileError(file, error);
   }
 }

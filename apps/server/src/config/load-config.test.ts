@@ -101,11 +101,10 @@ describe("aliases", () => {
     [
       "of an undefined anchor",
       `${MINIMAL}log: { level: *nothing }\n`,
-      /^line 10, .* the alias is not defined$/u,
+      /^line 10: the alias is not defined/u,
     ],
-    ["of their own parent", `${MINIMAL}log: &log { level: [*log] }\n`, /is circular$/u],
-    ["that expand excessively", MINIMAL + copies.join(""), /^Excessive alias count/u],
-    ["in excess", `${MINIMAL}a: [&a x${", *a".repeat(1001)}]\n`, /more than 1000 aliases$/u],
+    ["of their own parent", `${MINIMAL}log: &log { level: [*log] }\n`, /circular alias$/u],
+    ["that expand excessively", MINIMAL + copies.join(""), /more than 1000000 leaves/u],
   ])("%s are rejected", (_name, text, message) => {
     expect(problemsOf(text)).toEqual([{ path: "", message: expect.stringMatching(message) }]);
   });
@@ -334,9 +333,19 @@ extra: 1
     expect(first?.message).toMatch(/^line 3, column \d+: /u);
   });
 
+  it.each([
+    ["a tab", MINIMAL.replace("  id:", "\tid:"), /^line 3, column 1: Tabs/u],
+    ["a no-break space", MINIMAL.replace("  id:", "\u00A0\u00A0id:"), /^line 3: a no-break/u],
+    ["a code fence", `\`\`\`yaml${MINIMAL}\`\`\`\n`, /code fence/u],
+    ["a conflict marker", `${MINIMAL}>>>>>>> topic\n`, /^line 10: a merge conflict/u],
+    ["a second document", `${MINIMAL}---\ndataDir: other\n`, /several documents/u],
+  ])("is rejected for %s, with a message that names it", (_name, text, message) => {
+    expect(problemsOf(text)[0]?.message).toMatch(message);
+  });
+
   it("is rejected for duplicate keys", () => {
     const [first] = problemsOf(`${MINIMAL}dataDir: other\n`);
-    expect(first?.message).toMatch(/^line 10, column 1: Map keys must be unique/u);
+    expect(first?.message).toMatch(/^line 10: duplicate key dataDir/u);
   });
 
   it("is rejected when the file cannot be read", () => {

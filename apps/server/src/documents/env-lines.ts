@@ -4,12 +4,7 @@ const NAME = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=/u;
 const BLANK = /^[ \t]*(?:#.*)?$/u;
 /** As in a shell, a comment starts after white space, and `#` inside a word is part of the word. */
 const COMMENT = /[ \t]#.*$/u;
-/** Quoted values, which may span lines. */
-const QUOTED: Readonly<Record<string, RegExp>> = {
-  '"': /^"((?:[^"\\]|\\[^])*)"/u,
-  "'": /^'([^']*)'/u,
-  "`": /^`([^`]*)`/u,
-};
+const QUOTE = /["'`]/u;
 const EXPANSION = /(?<!\\)\$[{(A-Za-z_]/u;
 const ESCAPE = /\\([^])/gu;
 const ESCAPED: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", "\n": "" };
@@ -60,22 +55,33 @@ function readPair(rest: string, first: string): Pair | string {
   const given = first.slice(start.length);
   const valueAt = start.length + given.length - given.trimStart().length;
   const quote = first.charAt(valueAt);
-  const pattern = QUOTED[quote];
-  if (pattern === undefined) {
+  if (!QUOTE.test(quote)) {
     const value = given.replace(COMMENT, "").trim();
     return { name, value, expandable: value, length: first.length };
   }
-  const [whole, inner = ""] = pattern.exec(rest.slice(valueAt)) ?? [];
-  if (whole === undefined) {
+  const closing = closingQuote(rest, valueAt);
+  if (closing < 0) {
     return `the value of ${name} has no closing ${quote}`;
   }
-  const end = valueAt + whole.length;
+  const inner = rest.slice(valueAt + 1, closing);
+  const end = closing + 1;
   const after = firstLine(rest.slice(end));
   if (!BLANK.test(after)) {
     return `unexpected text after the closing ${quote} of ${name}`;
   }
   const value = quote === '"' ? inner.replace(ESCAPE, unescape) : inner;
   return { name, value, expandable: quote === '"' ? inner : "", length: end + after.length };
+}
+
+/** Returns -1 if there is none. The value may span lines. A regular expression would overflow the stack on a long one. */
+function closingQuote(text: string, opening: number): number {
+  const quote = text[opening];
+  for (let at = opening + 1; at < text.length; at += quote === '"' && text[at] === "\\" ? 2 : 1) {
+    if (text[at] === quote) {
+      return at;
+    }
+  }
+  return -1;
 }
 
 /** An unknown escape keeps its backslash, so that `\d` in a pattern survives. */

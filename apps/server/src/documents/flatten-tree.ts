@@ -6,6 +6,7 @@ import {
   keySegment,
   type Leaf,
 } from "@dt/kv/internal";
+import { MAX_LEAVES, TOO_MANY_LEAVES } from "./input-limits.ts";
 import {
   isTreeList,
   isTreeMap,
@@ -20,9 +21,6 @@ export type StoredNode =
   | { readonly kind: "value"; readonly key: string; readonly value: string | Exact }
   | { readonly kind: "directory"; readonly key: string };
 
-/** Maximum number of nodes in a document. Aliases can expand a small file without bound. */
-const MAX_NODES = 1_000_000;
-
 /**
  * Converts a document to nodes, with each leaf under its path below `prefix` (empty for the root).
  * Reports anything that cannot be stored in `problems`.
@@ -31,14 +29,14 @@ export function flattenTree(tree: Tree, prefix: string, problems: TreeProblem[])
   const nodes: StoredNode[] = [];
   const isWhole = visit(tree, prefix, nodes, problems);
   if (!isWhole) {
-    problems.push({ path: prefix, message: `the document has more than ${MAX_NODES} leaves` });
+    problems.push({ path: prefix, message: TOO_MANY_LEAVES });
   }
   return nodes;
 }
 
 /** Returns false if there are too many nodes. */
 function visit(tree: Tree, key: string, nodes: StoredNode[], problems: TreeProblem[]): boolean {
-  if (nodes.length + problems.length >= MAX_NODES) {
+  if (nodes.length + problems.length >= MAX_LEAVES) {
     return false;
   }
   if (Buffer.byteLength(key) > MAX_KEY_BYTES) {

@@ -162,7 +162,6 @@ describe("an input file", () => {
     ["a byte order mark", Buffer.from(`\uFEFF${YAML}`)],
     ["UTF-16, as Windows saves it", Buffer.from(`\uFEFF${YAML}`, "utf16le")],
     ["UTF-16 in the other order", swapped(`\uFEFF${YAML}`)],
-    ["UTF-16 without a mark", Buffer.from(YAML, "utf16le")],
     ["lines that end with CR LF", Buffer.from(YAML.replaceAll("\n", "\r\n"))],
   ])("is read with %s", (_name, bytes) => {
     expect(storedOf(bytes, "yaml")).toEqual(STORED);
@@ -302,12 +301,9 @@ describe(".properties", () => {
     twice: "2",
   };
 
-  it("is parsed as in Java, including Latin-1", () => {
+  it("is parsed as in Java", () => {
     expect(storedOf(TEXT, "properties")).toEqual(STORED);
     expect(storedOf(TEXT.replaceAll("\n", "\r\n"), "properties")).toEqual(STORED);
-    const old = read(Buffer.from("a=größe", "latin1"), "properties");
-    expect(old.stored).toEqual({ a: "größe" });
-    expect(old.reading.notes).toEqual(["line 1: not UTF-8: the file is read as Latin-1"]);
     const mixed = Buffer.concat([Buffer.from("a=größe\nb="), Buffer.from([0xf6])]);
     expect(read(mixed, "properties").reading.problems[0]?.message).toContain("line 2: not UTF-8");
   });

@@ -1,5 +1,7 @@
 import { keyOfText, leafOf, typedValue, type Scalar } from "@dt/kv/internal";
 import { decodeText } from "./decode-text.ts";
+import { checkLines } from "./foreign-lines.ts";
+import { excessOf, TOO_DEEP } from "./input-limits.ts";
 import { describeOddSpace, ODD_SPACE } from "./odd-space.ts";
 import { overlay } from "./overlay.ts";
 import type { Reading } from "./reading.ts";
@@ -132,17 +134,21 @@ export function readTrees(
   reading: Reading,
   isSplit: boolean,
 ): Tree[] {
-  // Properties files were Latin-1 before UTF-8, and many still are.
-  const text = decodeText(bytes, reading, format === "properties");
-  if (text === null || text.trim() === "") {
+  const text = decodeText(bytes, reading);
+  if (text === null || text.trim() === "" || !checkLines(text, format, reading)) {
     return [];
   }
-  const trees = readText(text, format, reading, isSplit);
+  const trees = readText(text, format, reading, isSplit).filter((tree) => tree !== undefined);
+  const excess = excessOf(trees, reading.keepsTypes);
+  if (excess !== null) {
+    reading.problems.push({ path: "", message: excess });
+    return [];
+  }
   const note = describeRespelled(reading);
   if (note !== null) {
     reading.notes.push(note);
   }
-  return trees.filter((tree) => tree !== undefined);
+  return trees;
 }
 
 function readText(
@@ -195,8 +201,9 @@ function readJson(text: string, reading: Reading): Tree | undefined {
   try {
     return parse(text, reading);
   } catch (error) {
-    const message = messageOf(error);
-    reading.problems.push({ path: "", message: `not JSON: ${message}` });
+    // `JSON.parse` calls a reviver recursively.
+    const message = error instanceof RangeError ? TOO_DEEP : `not JSON: ${messageOf(error)}`;
+    reading.problems.push({ path: "", message });
     return null;
   }
 }
@@ -211,16 +218,9 @@ function parse(text: string, reading: Reading): Tree | undefined {
     typeof value === "number"
       ? readNumber(source ?? String(value), key === "" ? "" : `${key}: `, reading)
       : toTree(value);
-  try {
-    return parseJson(text, revive) as Tree;
-  } catch (error) {
-    // Stripped text is replaced by spaces, so that error positions match the file.
-    const plain = stripJsonComments(text, { trailingCommas: true });
-    if (plain === text) {
-      throw error;
-    }
-    return plain.trim() === "" ? undefined : (parseJson(plain, revive) as Tree);
-  }
+  // Stripped text is replaced by spaces, so that error positions match the file.
+  const plain = stripJsonComments(text, { trailingCommas: true });
+  return plain.trim() === "" ? undefined : (parseJson(plain, revive) as Tree);
 }
 
 /** Converts an object to a map or a tagged value. */

@@ -1,20 +1,19 @@
 import { isUtf8 } from "node:buffer";
-import { describeYamlError } from "@dt/codec/internal";
 import { exactKey, keyOfText, leafOf } from "@dt/kv/internal";
 import {
   isAlias,
   isMap,
   isScalar,
   isSeq,
-  LineCounter,
-  parseAllDocuments,
   visit,
   type Alias,
   type Document,
+  type LineCounter,
   type Node,
   type Scalar as YamlScalar,
 } from "yaml";
-import { describeOddSpace, ODD_SPACE } from "./odd-space.ts";
+import { MAX_LEAVES, TOO_MANY_LEAVES } from "./input-limits.ts";
+import { parseYaml } from "./parse-yaml.ts";
 import type { Reading } from "./reading.ts";
 import { readInexact, readNumber } from "./read-number.ts";
 import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
@@ -25,86 +24,41 @@ const INFINITE = /^[-+]?\.(?:inf|nan)$/iu;
 const TRUTH = /^(?:true|false)$/iu;
 const LEADING_ZERO = /^[-+]?0\d+$/u;
 const MERGE_KEY = "<<";
-const LINE_BREAK = /\r\n?/gu;
-const ANY_ODD_SPACE = new RegExp(ODD_SPACE, "u");
-/** Matches in an unquoted string where indentation or a separator was probably meant. */
-const MISPLACED_SPACE = new RegExp(`(?:^ *-?|:)${ODD_SPACE}|${ODD_SPACE}(?:$|#)`, "mu");
 
 /**
  * Reads the non-empty documents of a YAML 1.2 file. Aliases and merge keys are expanded. Comments, anchors and key order are not kept.
  */
 export function readYaml(text: string, reading: Reading): Tree[] {
-  if (/^[ \r\n]*```/u.test(text)) {
-    const message = "the text is in a Markdown code fence; remove the lines with ```";
-    reading.problems.push({ path: "", message });
-    return [];
-  }
-  const lines = new LineCounter();
-  const source = text.replace(LINE_BREAK, "\n");
-  // The parser's duplicate key check is quadratic, so the reader checks its own map instead.
-  const documents: readonly Document[] = parseAllDocuments(source, {
-    lineCounter: lines,
-    prettyErrors: false,
-    uniqueKeys: false,
-  });
-  for (const error of documents.flatMap(({ errors, warnings }) => [...errors, ...warnings])) {
-    const { line, col } = lines.linePos(error.pos[0]);
-    const message = `line ${line}, column ${col}: ${describeYamlError(error)}`;
-    reading.problems.push({ path: "", message });
-  }
-  if (documents.some(({ contents }) => isOtherFormat(contents, source))) {
+  const { documents, lines, oddSpace } = parseYaml(text, reading);
+  const { notes, problems } = reading;
+  if (documents.some(({ contents }) => isOtherFormat(contents, lines))) {
     const message =
       "the text is not a YAML map or list; to store it as one value, use dt kv put --file";
-    reading.problems.push({ path: "", message });
+    problems.push({ path: "", message });
   }
-  const at = findMisplacedSpace(documents, source);
-  if (at !== null) {
-    const message = describeOddSpace(lines.linePos(at).line);
-    if (reading.problems.length > 0) {
-      reading.problems.unshift({ path: "", message });
+  if (oddSpace !== null) {
+    if (problems.length > 0) {
+      problems.unshift({ path: "", message: oddSpace });
     } else {
-      reading.notes.push(message);
+      notes.push(oddSpace);
     }
   }
-  return reading.problems.length > 0
-    ? []
-    : documents
-        .filter(({ contents }) => !isNothing(contents))
-        .map((document) => new YamlReader(document, lines, reading).read(document.contents));
+  return problems.length > 0 ? [] : documents.map((each) => readYamlDocument(each, lines, reading));
 }
 
-/** Returns the offset of the first match. Quoted and block strings may contain any space. */
-function findMisplacedSpace(documents: readonly Document[], source: string): number | null {
-  let found: number | null = null;
-  for (const document of ANY_ODD_SPACE.test(source) ? documents : []) {
-    visit(document, {
-      Scalar: (_key, { type, range }) => {
-        const [start = 0, end = 0] = range ?? [];
-        const at = type === "PLAIN" ? source.slice(start, end).search(MISPLACED_SPACE) : -1;
-        found ??= at < 0 ? null : start + at;
-      },
-    });
-  }
-  return found;
+/** Reads a document of `parseYaml`. The copies of an anchor share one tree. */
+export function readYamlDocument(document: Document, lines: LineCounter, reading: Reading): Tree {
+  return new YamlReader(document, lines, reading).read(document.contents);
 }
 
 /** YAML reads most text in other formats as one unquoted string, and joins its lines. */
-function isOtherFormat(contents: unknown, source: string): boolean {
+function isOtherFormat(contents: unknown, lines: LineCounter): boolean {
   if (!isScalar(contents) || contents.type !== "PLAIN" || contents.tag !== undefined) {
     return false;
   }
-  const [start, end] = contents.range ?? [];
-  return /[=\n]/u.test(source.slice(start, end));
-}
-
-/** Whether a document has only white space and comments. `null` and `~` are values. */
-function isNothing(contents: unknown): boolean {
+  const [start = 0, end = 0] = contents.range ?? [];
   return (
-    contents === null ||
-    (isScalar(contents) &&
-      contents.value === null &&
-      contents.source === "" &&
-      contents.tag === undefined)
+    String(contents.source).includes("=") || lines.linePos(start).line < lines.linePos(end).line
   );
 }
 
@@ -145,6 +99,8 @@ class YamlReader {
   readonly #open = new Set<Node>();
   /** Cache of resolved aliases. */
   readonly #copies = new Map<Node, Tree>();
+  /** A merge key copies the entries of a map, and cannot share them as an alias does. */
+  #mergedCount = 0;
 
   constructor(document: Document, lines: LineCounter, reading: Reading) {
     this.#aliases = resolveAliases(document);
@@ -222,6 +178,14 @@ class YamlReader {
     for (const each of isTreeList(source) ? source : [source]) {
       if (!isTreeMap(each)) {
         this.#reject(value, 'only maps can be merged; write "<<" in quotes for an ordinary key');
+        return;
+      }
+      const before = this.#mergedCount;
+      this.#mergedCount += each.size;
+      if (this.#mergedCount > MAX_LEAVES) {
+        if (before <= MAX_LEAVES) {
+          this.#reject(value, TOO_MANY_LEAVES);
+        }
         return;
       }
       for (const [name, child] of each) {

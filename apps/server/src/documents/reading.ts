@@ -2,6 +2,8 @@ import type { TreeProblem } from "./tree.ts";
 
 /** The options for reading a document, and the diagnostics collected while reading it. */
 export interface Reading {
+  /** The encoding of a file without a byte order mark. Null means UTF-8, for a caller that has no `--encoding`. */
+  readonly encoding: string | null;
   /** Separates the segments of a key in `.properties` and `.env`; null when a key is one segment. */
   readonly keySeparator: string | null;
   /** Stores each number in its shortest form, and not as it is spelled. */
@@ -18,7 +20,20 @@ export interface Reading {
 
 export function startReading(
   problems: TreeProblem[] = [],
-  { keySeparator = null, normalizeNumbers = false, keepsTypes = false }: Partial<Reading> = {},
+  {
+    encoding = null,
+    keySeparator = null,
+    normalizeNumbers = false,
+    keepsTypes = false,
+  }: Partial<Reading> = {},
 ): Reading {
-  return { keySeparator, normalizeNumbers, keepsTypes, problems, notes: [], respelled: [] };
+  return {
+    encoding,
+    keySeparator,
+    normalizeNumbers,
+    keepsTypes,
+    problems,
+    notes: [],
+    respelled: [],
+  };
 }

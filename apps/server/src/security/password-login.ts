@@ -8,34 +8,18 @@ export function passwordIn(text: string): string {
   return FIRST_LINE.exec(text)?.groups?.["password"] ?? "";
 }
 
-/**
- * Returns credentials for the password in `text`. Trailing spaces may be accidental, so rejected connections alternate
- * between the password with and without them until one is accepted. Throws a RangeError as `scramCredentials` does.
- */
+/** Returns credentials for the password in `text`. Throws a RangeError as `scramCredentials` does. */
 export function passwordLogin(user: string, text: string): ClientCredentials {
   const password = passwordIn(text);
-  const exact = scramCredentials(user, password);
-  const bare = password.trimEnd();
-  if (bare === password || bare === "") {
-    return exact;
-  }
-  let next = exact;
-  let other = scramCredentials(user, bare);
-  return {
-    ...exact,
-    start() {
-      const used = next;
-      const unused = other;
-      const exchange = used.start();
-      [next, other] = [unused, used];
-      return {
-        first: () => exchange.first(),
-        step: (challenge) => exchange.step(challenge),
-        finish(data) {
-          exchange.finish(data);
-          [next, other] = [used, unused];
-        },
-      };
-    },
-  };
+  return Object.assign(scramCredentials(user, password), { endsInSpace: /\s$/u.test(password) });
+}
+
+/** Whether these credentials have a password that ends in a space, which may be an accident. */
+export function endsInSpace(credentials: ClientCredentials | null | undefined): boolean {
+  return (
+    credentials !== null &&
+    credentials !== undefined &&
+    "endsInSpace" in credentials &&
+    credentials.endsInSpace === true
+  );
 }

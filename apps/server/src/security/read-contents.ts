@@ -1,5 +1,4 @@
-import { readFileSync } from "node:fs";
-import { errorCodeOf } from "@dt/codec/internal";
+import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import type { ConfigProblem } from "@dt/cluster";
 import {
   RpcClient,
@@ -13,6 +12,7 @@ import {
   type ServerTls,
   type TokenEntry,
 } from "@dt/rpc";
+import { readLimitedFile } from "../documents/input-limits.ts";
 import { validitiesOf, type CertificateValidity } from "./certificate-validity.ts";
 import { parseTokens, parseUsers } from "./credential-file.ts";
 import { passwordLogin } from "./password-login.ts";
@@ -169,9 +169,9 @@ function readText(path: string, file: string, problems: ConfigProblem[]): string
     return "";
   }
   try {
-    return readFileSync(file, "utf8");
+    return readLimitedFile(file).toString();
   } catch (error) {
-    const reason = errorCodeOf(error) || String(error);
+    const reason = errorCodeOf(error) || messageOf(error);
     problems.push({ path, message: `${file} cannot be read: ${reason}` });
     return "";
   }

@@ -15,6 +15,7 @@ import {
 } from "@dt/rpc";
 import { invalidity, type CertificateValidity } from "./certificate-validity.ts";
 import { OpenLogins } from "./open-logins.ts";
+import { endsInSpace } from "./password-login.ts";
 import { readContents, type Contents } from "./read-contents.ts";
 import type { AuthConfig, SecurityConfig } from "./security-config.ts";
 import { userAuth } from "./user-auth.ts";
@@ -115,6 +116,13 @@ export class Security {
       ...(clientTls === null ? {} : { tls: clientTls }),
       ...(credentials === null ? {} : { auth: credentials }),
     };
+  }
+
+  /** A warning about the node's own password, or null. A rejected login cannot tell that this was the cause. */
+  get passwordWarning(): string | null {
+    return endsInSpace(this.#contents.credentials)
+      ? "the password in auth.self.passwordFile ends in a space; remove it, unless it is part of the password"
+      : null;
   }
 
   /** The validity of the certificates in use. */

@@ -4,7 +4,7 @@ import { propertyOf, SHARED } from "@dt/kv/internal";
 import { byApplication, sourceOf, stemOf } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { fileError } from "../../cli-error.ts";
-import { readInput } from "../../input.ts";
+import { readFiles } from "../../input.ts";
 import { trimKey } from "../../kv/trim-key.ts";
 import { printNotes, type Sources } from "../../read-documents.ts";
 import type { Terminal } from "../../terminal.ts";
@@ -17,6 +17,7 @@ const EXTENSIONS = [".yaml", ".yml", ".properties"];
 
 interface ImportOptions extends NoteOptions {
   readonly prefix?: string;
+  readonly encoding?: string;
   readonly normalizeNumbers?: boolean;
   readonly application: readonly string[];
   readonly deleteSecret?: readonly string[];
@@ -70,12 +71,12 @@ async function readRepository(terminal: Terminal, path: string): Promise<Sources
     (name) => !name.startsWith("."),
   );
   const rank = (name: string): number => EXTENSIONS.indexOf(extname(name).toLowerCase());
-  const files = new Map<string, Uint8Array>();
+  const files: string[] = [];
   const skipped: string[] = [];
   for (const name of names.toSorted().toSorted((a, b) => rank(a) - rank(b))) {
     const file = join(path, name);
     if (stemOf(name) !== "" && (await stat(resolve(terminal.cwd, file)).catch(fail)).isFile()) {
-      files.set(file, await readInput(terminal, file));
+      files.push(file);
     } else {
       skipped.push(name);
     }
@@ -85,7 +86,7 @@ async function readRepository(terminal: Terminal, path: string): Promise<Sources
       `skipped, because they are not .yml, .yaml or .properties files: ${listNames(skipped)}`,
     ]);
   }
-  return { paths: [path], files };
+  return { paths: [path], files: await readFiles(terminal, files) };
 }
 
 /** Warns of each recorded name with a dash, unless a shared file or document has its profile. */

@@ -1,3 +1,5 @@
+import { diffArrays } from "diff/lib/diff/array.js";
+
 /** A line that differs between two texts. */
 export interface LineChange {
   readonly kind: "removed" | "added";
@@ -7,7 +9,7 @@ export interface LineChange {
   readonly text: string;
 }
 
-/** The search takes memory in proportion to the square of this number. */
+/** The search takes time in proportion to the square of this number. */
 const MAX_EDITS = 1000;
 
 /**
@@ -16,53 +18,33 @@ const MAX_EDITS = 1000;
  */
 export function diffLines(before: string, after: string): LineChange[] {
   const [old, next] = [before.split("\n"), after.split("\n")];
-  const removed = (at: number): LineChange => ({
-    kind: "removed",
-    line: at + 1,
-    text: old[at] ?? "",
+  const parts = diffArrays(old, next, { maxEditLength: MAX_EDITS }) ?? outerParts(old, next);
+  const lines = { removed: 1, added: 1 };
+  return parts.flatMap(({ added, removed, value }) => {
+    const kind = added ? "added" : "removed";
+    const first = lines[kind];
+    lines.removed += added ? 0 : value.length;
+    lines.added += removed ? 0 : value.length;
+    return added || removed ? value.map((text, i) => ({ kind, line: first + i, text })) : [];
   });
-  const added = (at: number): LineChange => ({ kind: "added", line: at + 1, text: next[at] ?? "" });
+}
 
-  // Myers' algorithm. After each number of edits, `reach` has the furthest index in `old` for each diagonal x - y.
-  const rounds: Int32Array[] = [];
-  const reach = (edits: number, diagonal: number): number =>
-    rounds[edits]?.[diagonal + edits] ?? -1;
-  const isAddition = (edits: number, diagonal: number): boolean =>
-    reach(edits - 1, diagonal - 1) < reach(edits - 1, diagonal + 1);
-  let last = 0;
-  for (; last <= MAX_EDITS; last++) {
-    const round = new Int32Array(2 * last + 1);
-    for (let diagonal = -last; diagonal <= last; diagonal += 2) {
-      let x = Math.max(reach(last - 1, diagonal + 1), reach(last - 1, diagonal - 1) + 1);
-      while (x < old.length && old[x] === next[x - diagonal]) {
-        x++;
-      }
-      round[diagonal + last] = x;
-    }
-    rounds.push(round);
-    if (reach(last, old.length - next.length) >= old.length) {
-      break;
-    }
+/** Treats everything between the common start and the common end as replaced. */
+function outerParts(
+  old: string[],
+  next: string[],
+): { added?: true; removed?: true; value: string[] }[] {
+  const shorter = Math.min(old.length, next.length);
+  let [start, end] = [0, 0];
+  while (start < shorter && old[start] === next[start]) {
+    start++;
   }
-
-  if (last > MAX_EDITS) {
-    const start = reach(0, 0);
-    let [oldEnd, nextEnd] = [old.length, next.length];
-    while (Math.min(oldEnd, nextEnd) > start && old[oldEnd - 1] === next[nextEnd - 1]) {
-      oldEnd--;
-      nextEnd--;
-    }
-    return [
-      ...Array.from({ length: oldEnd - start }, (_, i) => removed(start + i)),
-      ...Array.from({ length: nextEnd - start }, (_, i) => added(start + i)),
-    ];
+  while (start + end < shorter && old.at(-1 - end) === next.at(-1 - end)) {
+    end++;
   }
-  const changes: LineChange[] = [];
-  for (let edits = last, diagonal = old.length - next.length; edits > 0; edits--) {
-    const isAdded = isAddition(edits, diagonal);
-    diagonal += isAdded ? 1 : -1;
-    const x = reach(edits - 1, diagonal);
-    changes.push(isAdded ? added(x - diagonal) : removed(x));
-  }
-  return changes.toReversed();
+  return [
+    { value: old.slice(0, start) },
+    { removed: true, value: old.slice(start, old.length - end) },
+    { added: true, value: next.slice(start, next.length - end) },
+  ];
 }

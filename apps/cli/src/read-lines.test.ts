@@ -1,18 +1,18 @@
 import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
-import { parseMessage } from "./parse-message.ts";
+import { parseMessage } from "./mq/parse-message.ts";
 import { readLines } from "./read-lines.ts";
 
 // In UTF-16, the bytes of a newline span the two characters after "b".
 const TEXT = "a\n\nb\u0A05\u0100\u0A05 😀\n c";
 const WINDOWS = `\uFEFF${TEXT.replaceAll("\n", "\r\n")}\r\n`;
 
-async function read(input: Buffer, chunkBytes: number, isJson = false): Promise<string[]> {
+async function read(input: Buffer, chunkBytes: number): Promise<string[]> {
   const chunks = Array.from({ length: Math.ceil(input.length / chunkBytes) }, (_, at) =>
     input.subarray(at * chunkBytes, (at + 1) * chunkBytes),
   );
   const lines: string[] = [];
-  for await (const { number, bytes } of readLines(Readable.from(chunks), isJson)) {
+  for await (const { number, bytes } of readLines(Readable.from(chunks))) {
     lines.push(`${number}:${bytes.toString()}`);
   }
   return lines;
@@ -20,22 +20,34 @@ async function read(input: Buffer, chunkBytes: number, isJson = false): Promise<
 
 describe.each([1, 3, 1000])("in chunks of %i bytes", (size) => {
   it.each([
-    ["UTF-8 without a final newline", Buffer.from(TEXT), false],
-    ["a byte order mark and CRLF", Buffer.from(WINDOWS), false],
-    ["UTF-16", Buffer.from(WINDOWS, "utf16le"), false],
-    ["big-endian UTF-16", Buffer.from(WINDOWS, "utf16le").swap16(), false],
-    ["JSON in UTF-16 without a mark", Buffer.from(TEXT, "utf16le"), true],
-  ])("reads %s", async (_, input, isJson) => {
+    ["UTF-8 without a final newline", Buffer.from(TEXT)],
+    ["a byte order mark and CRLF", Buffer.from(WINDOWS)],
+    ["UTF-16", Buffer.from(WINDOWS, "utf16le")],
+    ["big-endian UTF-16", Buffer.from(WINDOWS, "utf16le").swap16()],
+  ])("reads %s", async (_, input) => {
     const expected = ["1:a", "2:", "3:b\u0A05\u0100\u0A05 😀", "4: c"];
-    expect(await read(input, size, isJson)).toEqual(expected);
+    expect(await read(input, size)).toEqual(expected);
   });
 
   it("keeps binary lines, and rejects text that it cannot decode", async () => {
     expect(await read(Buffer.from("a\0\rb\n"), size)).toEqual(["1:a\0\rb"]);
     const torn = Buffer.from("\uFEFFa\nb", "utf16le").subarray(0, -1);
-    await expect(read(torn, size)).rejects.toThrow("line 2 of the input is not valid UTF-16");
+    await expect(read(torn, size)).rejects.toThrow("is not valid UTF-16");
     await expect(read(Buffer.from("fffe000061000000", "hex"), size)).rejects.toThrow("UTF-32");
   });
+});
+
+it("stops reading a line at the limit", async () => {
+  const chunk = Buffer.alloc(1 << 20, "x");
+  function* endless(): Generator<Buffer> {
+    yield Buffer.from("first\n");
+    for (;;) {
+      yield chunk;
+    }
+  }
+  await expect(Array.fromAsync(readLines(Readable.from(endless())))).rejects.toThrow(
+    "line 2 of the input is larger than the limit of 128 MiB",
+  );
 });
 
 it.each([
