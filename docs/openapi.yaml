@@ -373,6 +373,10 @@ paths:
           required: true
           description: The namespace, which may contain slashes.
           schema: { type: string }
+        - name: base
+          in: query
+          description: Namespaces whose settings this one overrides, as with `dt config exec --base`. The last one wins. Each needs a release.
+          schema: { type: array, maxItems: 8, items: { type: string } }
         - name: format
           in: query
           description: The format of the response.

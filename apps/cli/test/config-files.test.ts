@@ -463,10 +463,10 @@ it("rejects two keys with one name only if an instance reads that format", async
 
 it("rejects the losses that --format-check names, and warns of the others", async () => {
   await publish("formats", { "a.properties": "db.pool=10" });
-  await config("draft formats db/pool=20");
+  await config("draft formats db-pool=20");
   expect(await config("publish formats --format-check collisions")).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("both become db.pool"),
+    stderr: expect.stringContaining("both become DB_POOL"),
   });
   expect(await spring("formats/default")).toEqual({ "db.pool": "10" });
   await config("draft formats --discard");
@@ -476,7 +476,7 @@ it("rejects the losses that --format-check names, and warns of the others", asyn
     code: 0,
     stderr: expect.stringContaining("PATH is reserved"),
   });
-  await config("draft formats db/pool=20");
+  await config("draft formats db-pool=20");
   expect((await config("publish formats --format-check warn")).code).toBe(0);
 });
 

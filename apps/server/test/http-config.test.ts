@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { Agent } from "node:https";
 import { join } from "node:path";
 import { ClusterAcl } from "@dt/cluster";
-import { KvClient, Releases, type CanaryTarget } from "@dt/kv";
+import { connectSettings, KvClient, Releases, type CanaryTarget } from "@dt/kv";
 import { commitChanges, ReleaseKeys } from "@dt/kv/internal";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
@@ -10,6 +10,7 @@ import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { load } from "cloud-config-client";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import * as z from "zod";
 import { selfSignedCertificate } from "./certificate.ts";
 import { ask, startNodes, type Asked, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
 import { OpenApiPage } from "./openapi-page.ts";
@@ -131,6 +132,26 @@ it("holds a poll until its own release changes, and records what the client conf
   await listed(releases, [{ release: 3, status: "current", problem: null }]);
 });
 
+it("merges a base, wakes a poll for its release, and reports to both namespaces", async () => {
+  const base = await publish("layers/base", { "db/host": "a", "db/pool": "1" });
+  const own = await publish("layers/own", { "db.host": "b" });
+  const path = "config/layers/own?base=layers/base&id=a";
+  const first = await get(path);
+  expect(JSON.parse(first.body)).toEqual({ db: { host: "b", pool: 1 } });
+  const poll = get(`${path}&waitMs=60000`, { after: first, node: 1 });
+  await listed(base, [{ id: "a", release: 1 }]);
+  await publish("layers/base", { "db/pool": "2" });
+  const next = await poll;
+  expect(JSON.parse(next.body)).toEqual({ db: { host: "b", pool: 2 } });
+  expect((await get(path, { after: next })).status).toBe(304);
+  await listed(base, [{ release: 2, status: "current" }]);
+  await listed(own, [{ release: 1, status: "current" }]);
+  expect(await get(`${path}&base=layers/typo`)).toMatchObject({
+    status: 404,
+    body: expect.stringContaining("layers/typo"),
+  });
+});
+
 it("reports a deleted namespace, and does not confuse it with its successor", async () => {
   const releases = await publish("gone", { n: "old" });
   const first = await get("config/gone");
@@ -158,6 +179,7 @@ it.each([
   "config/a?label=zone",
   "config/a?label=a=1&label=a=2",
   "config/a?id=",
+  "config/a?base=",
   "config/a?waitMs=600001",
   "config/a?format=env&prefix=a%20b",
   "config/a?problem=x",
@@ -228,6 +250,12 @@ it("enforces logins and permissions, also during a poll", async () => {
   await acl.assign("scram:ann", ["app"]);
   const after = await get("config/private?id=a", ann);
   expect([after.status, await releases.instances()]).toEqual([200, []]);
+  expect((await get("config/private?base=application", ann)).status).toBe(403);
+  expect(await get("spring/private/prod", ann)).toMatchObject({
+    status: 403,
+    body: expect.stringContaining("config/application"),
+  });
+  await acl.grant("app", "read", "config/application/releases/policy");
   expect(JSON.parse((await get("spring/private/prod", ann)).body)).toMatchObject({
     propertySources: [{ source: { n: 1 } }],
   });
@@ -237,6 +265,18 @@ it("enforces logins and permissions, also during a poll", async () => {
   await acl.revoke("app", "config/private");
   await publish("private", { n: "2" });
   expect((await poll).status).toBe(403);
+});
+
+it("starts no application on its defaults because its login is rejected", async () => {
+  await publish("guarded", { payments: "live" });
+  const schema = z.object({ payments: z.string().default("sandbox") });
+  const options = { namespace: "guarded", schema, tls: { ca }, timeoutMs: 500, onProblem() {} };
+  const endpoints = `127.0.0.1:${nodes[0]?.port}`;
+  for (const password of ["wrong", "ann"]) {
+    await expect(
+      connectSettings(endpoints, { ...options, user: "ann", password }),
+    ).rejects.toMatchObject({ code: "DT_KV_SETTINGS_LOCAL" });
+  }
 });
 
 it("serves another namespace's file only to its readers, and not to a published application", async () => {

@@ -85,7 +85,7 @@ export type KvFault =
           | "DT_KV_SETTINGS_INVALID"
           /**
            * The settings could not be loaded from the cluster.
-           * Remedy: Check `cause`. The client keeps retrying.
+           * Remedy: Check `cause`. A client that has started keeps retrying. Set `file` to start during an outage.
            */
           | "DT_KV_SETTINGS_LOCAL"
           /**

@@ -87,12 +87,12 @@ describe("settings", () => {
     );
   });
 
-  it("without a cluster or a valid fallback give both reasons", async () => {
+  it("without a cluster or a local copy give both reasons", async () => {
     const [port = 0] = await freePorts(1);
     await using away = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
     const lonely = new KvClient(away, { groupId: GROUP_ID });
     await expect(openSettings(lonely, { schema, namespace: "web", timeoutMs: 1 })).rejects.toThrow(
-      /^DT_KV_SETTINGS_LOCAL: cannot load the settings from the cluster \(DT_RAFT_NO_LEADER: .*\); cannot use the defaults either, because of these problems: port: is required$/u,
+      /^DT_KV_SETTINGS_LOCAL: cannot load the settings from the cluster \(DT_RAFT_NO_LEADER: .*\); there is no local copy to start from$/u,
     );
   });
 

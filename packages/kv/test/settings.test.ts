@@ -271,35 +271,48 @@ describe("without the cluster", () => {
     expect(problems.map(({ code }) => code)).toEqual(["DT_KV_SETTINGS_LOCAL"]);
   });
 
-  it("a modified file is ignored", async () => {
+  it("a modified file is ignored, and the defaults do not replace it", async () => {
     const file = join(directory, "changed.json");
     await kv.put("changed/port", "7");
     await open({ namespace: "changed", file });
     await expect.poll(() => statSync(file).size).toBeGreaterThan(64);
     writeFileSync(file, readFileSync(file, "utf8").replace("Nw==", "OA=="));
-    const { settings, problems } = await open(
-      { namespace: "changed", file, timeoutMs: 100 },
-      await lonely(),
-    );
-    expect(settings.source).toBe("defaults");
-    expect(settings.current.port).toBe(80);
-    expect(problems.map(({ code }) => code)).toEqual([
-      "DT_KV_SETTINGS_FILE",
-      "DT_KV_SETTINGS_LOCAL",
-    ]);
+    const problems: KvError[] = [];
+    const onProblem = (problem: KvError): void => void problems.push(problem);
+    const options = { schema: SCHEMA, namespace: "changed", file, timeoutMs: 100, onProblem };
+    await expect(openSettings(await lonely(), options)).rejects.toMatchObject({
+      code: "DT_KV_SETTINGS_LOCAL",
+    });
+    expect(problems.map(({ code }) => code)).toEqual(["DT_KV_SETTINGS_FILE"]);
   });
 
   it("the settings switch to the server's as soon as it responds", async () => {
+    const options = { namespace: "late", file: join(directory, "late.json") };
+    await kv.put("late/port", "4");
+    await open(options);
     const [port = 0] = await freePorts(1);
     const node = { nodeId: 1, host: "127.0.0.1", port };
     const raft = new RaftClient({ endpoints: [node] });
     onTestFinished(() => raft.close());
     const client = new KvClient(raft, { groupId: GROUP_ID });
-    const { settings } = await open({ namespace: "late", timeoutMs: 50 }, client);
-    expect(settings.source).toBe("defaults");
+    const { settings } = await open({ ...options, timeoutMs: 50 }, client);
+    expect(settings.source).toBe("file");
     await startNode(port);
     await client.put("late/port", "5");
     await expect.poll(() => settings.current.port).toBe(5);
     expect(settings.source).toBe("server");
   });
+});
+
+it("does not use the file of another cluster, even for a namespace that is missing", async () => {
+  const options = { namespace: "staged", file: join(directory, "staged.json"), timeoutMs: 60_000 };
+  await kv.put("staged/port", "7");
+  await open(options);
+  const [port = 0] = await freePorts(1);
+  await startNode(port);
+  const raft = new RaftClient({ endpoints: `127.0.0.1:${port}` });
+  onTestFinished(() => raft.close());
+  const { settings, problems } = await open(options, new KvClient(raft, { groupId: GROUP_ID }));
+  expect([settings.source, settings.current.port]).toEqual(["defaults", 80]);
+  expect(problems[0]?.message).toMatch(/belongs to the cluster .*, not to late$/u);
 });

@@ -115,7 +115,6 @@ it.each<[ReleaseFormat, string, string]>([
   ["env", "bash: {env: x}", "BASH_ENV is reserved"],
   ["env", String.raw`a: "\0"`, "NUL"],
   ["env", "größe: 1", "ASCII"],
-  ["properties", "{a: {b: 1}, a.b: 2}", "both become a.b"],
   ["toml", "a: {b: null}", "a/b: TOML cannot"],
   ["json", "a: .nan", "a: JSON cannot"],
   ["yaml", `${"[".repeat(40)}${"]".repeat(40)}`, "levels"],

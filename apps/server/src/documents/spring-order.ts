@@ -1,7 +1,7 @@
 // Spring ranks documents, while `/v1/spring` ranks namespaces. Where the two orders can differ, a value is marked with the namespaces
 // that override it.
 import type { StoredValues } from "@dt/kv";
-import { overridersOf, propertyOf, SHARED, withOverriders } from "@dt/kv/internal";
+import { propertyOf, SHARED, unitOf, withOverriders } from "@dt/kv/internal";
 import { flattenTree } from "./flatten-tree.ts";
 import type { Tree } from "./tree.ts";
 
@@ -16,38 +16,14 @@ export interface SpringDocument {
   readonly tree: Tree;
 }
 
-/** The condition of a document. Each source with an expression keeps its own. */
+/** The condition of a document. Each source with an expression or the condition `default` keeps its own. */
 export const ON_PROFILE = "spring.config.activate.on-profile";
-
-/** Returns the outermost list that contains a property, or else the property. A later document replaces a list whole. */
-export function unitOf(property: string): string {
-  return property.replace(/\[\d+\].*$/su, "");
-}
 
 export function sourceOf({
   application,
   profile,
 }: Pick<SpringDocument, "application" | "profile">): string {
   return profile === "" ? application : `${application}/${profile}`;
-}
-
-/** Resolves the properties that a release defines in several spellings. A list item that is overridden keeps its position. */
-export function withLastSpellings(values: StoredValues): StoredValues {
-  const isLost = (value: Buffer | null): boolean => overridersOf(value).includes("");
-  if (![...values.values()].some(isLost)) {
-    return values;
-  }
-  const winners = new Map(
-    [...values]
-      .filter(([, value]) => !isLost(value))
-      .map(([key, value]) => [propertyOf(key), value]),
-  );
-  return new Map(
-    [...values].flatMap(([key, value]) => {
-      const winner = isLost(value) ? winners.get(propertyOf(key)) : value;
-      return winner === undefined ? [] : [[key, winner]];
-    }),
-  );
 }
 
 /** The documents of some applications in the order in which Spring applies them. */

@@ -94,13 +94,14 @@ function toDocuments(
     const tree = withoutConditions(document, "", conditions, reading) ?? new Map();
     return profilesOf(fileProfile, conditions, reading).map((profile) => {
       // Spring Boot also requests the default profile, and must then be able to drop this source.
-      const isExpression = PROFILE_OPERATOR.test(profile) && isTreeMap(tree);
+      const isConditional =
+        PROFILE_OPERATOR.test(profile) || (profile === "default" && conditions.length > 0);
       return {
         file,
         application,
         profile,
         fileProfile,
-        tree: isExpression ? new Map([...tree, [ON_PROFILE, profile]]) : tree,
+        tree: isConditional && isTreeMap(tree) ? new Map([...tree, [ON_PROFILE, profile]]) : tree,
       };
     });
   });

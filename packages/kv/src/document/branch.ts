@@ -36,3 +36,17 @@ export function itemsOf<T>(children: Iterable<readonly [string, T]>): T[] | null
   }
   return items.length === 0 ? null : items.toSorted(([a], [b]) => a - b).map(([, child]) => child);
 }
+
+/** Like `itemsOf`, but also accepts hand-written indexes with leading zeros, unless a single one such as `@01` is a name. */
+export function listOf<T>(children: ReadonlyMap<string, T>): T[] | null {
+  const [first = ""] = children.keys();
+  if (!first.startsWith("@") || (children.size === 1 && /^@0+[1-9]/u.test(first))) {
+    return null;
+  }
+  const items = new Map(Array.from(children, ([segment, child]) => [unpadded(segment), child]));
+  return items.size === children.size ? itemsOf(items) : null;
+}
+
+export function unpadded(segment: string): string {
+  return segment.replace(/^@0+(?=\d)/u, "@");
+}

@@ -1,7 +1,9 @@
 import { describeIssue, isError, pathOf, type SchemaResult } from "@dt/codec/internal";
 import { KvError } from "../errors.ts";
+import { mergeValues } from "../releases/values/merge-values.ts";
 import { isSecret, MASK } from "../releases/values/secrets.ts";
 import { hasSpelledNumbers } from "../releases/values/spelled-number.ts";
+import { otherSpellings } from "../releases/values/spellings.ts";
 import type { StoredValues } from "../releases/values/stored-values.ts";
 import { describeLeaf, SettingsDocument } from "./settings-document.ts";
 import { interpret, type SettingsSchema } from "./settings-schema.ts";
@@ -15,7 +17,9 @@ export async function checkSettings<T>(
   layers: readonly StoredValues[],
   secrets: readonly string[],
 ): Promise<T> {
-  const result = await validate(schema, layers).catch((cause: unknown) => {
+  const merged = mergeValues(layers);
+  const others = otherSpellings(layers, merged);
+  const result = await validate(schema, merged, others).catch((cause: unknown) => {
     // An exception has no path, and it may quote any part of any value.
     throw secrets.length === 0
       ? invalid([String(cause)], { cause })
@@ -26,7 +30,7 @@ export async function checkSettings<T>(
   if (!result.issues) {
     return result.value;
   }
-  const hidden = layers.flatMap((values) =>
+  const hidden = [...layers, merged, others].flatMap((values) =>
     [...values].flatMap(([key, value]) =>
       value !== null && isSecret(key, secrets) ? describeLeaf(key, value) : [],
     ),
@@ -52,16 +56,19 @@ export async function checkSettings<T>(
  */
 async function validate<T>(
   schema: SettingsSchema<T>,
-  layers: readonly StoredValues[],
+  values: StoredValues,
+  others: StoredValues,
 ): Promise<SchemaResult<T>> {
-  if (layers.some(hasSpelledNumbers)) {
+  if (hasSpelledNumbers(values)) {
     // A validator that expects a number may throw for a string. The second pass reports a real failure.
-    const spelled = await interpret(schema, new SettingsDocument(layers, true)).catch(() => null);
+    const spelled = await interpret(schema, new SettingsDocument(values, true, others)).catch(
+      () => null,
+    );
     if (spelled !== null && !spelled.issues) {
       return spelled;
     }
   }
-  return interpret(schema, new SettingsDocument(layers));
+  return interpret(schema, new SettingsDocument(values, false, others));
 }
 
 function invalid(problems: readonly string[], options?: ErrorOptions): KvError {

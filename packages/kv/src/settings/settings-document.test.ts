@@ -20,6 +20,6 @@ it.each<[string[], unknown]>([
   [["a%2Fb", "%", "%400", "%380"], { "a/b": "a%2Fb", "": "%", "@0": "%400", 80: "%380" }],
 ])("decodes a segment unless another key has that name: %j", async (keys, document) => {
   const values = new Map(keys.map((key) => [key, Buffer.from(key)]));
-  expect(new SettingsDocument([values]).toObject()).toEqual(document);
+  expect(new SettingsDocument(values).toObject()).toEqual(document);
   expect((await SettingsDocument.exact(values)).toObject()).toEqual(document);
 });

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { pace } from "@dt/rpc/internal";
-import { addNode, itemsOf, type Branch } from "../document/branch.ts";
+import { addNode, listOf, unpadded, type Branch } from "../document/branch.ts";
 import { indexOf, nameOf, unescapeSegment } from "../document/key-segment.ts";
 import { decodeLeaf, unquote } from "../document/leaf-text.ts";
 import { parsePlain } from "../document/scalar-text.ts";
@@ -25,19 +25,27 @@ const KEPT_AS_TEXT = /^(?:-0$|-?\d{302})/u;
 
 /**
  * Rebuilds the document that `dt kv import` stored. A directory becomes an object, or an array if its
- * names are all `@0`, `@1` and so on. If several namespaces define a key, the last one wins.
- * Objects are merged, and a list is replaced whole.
+ * names are all `@0`, `@1` and so on. The values are the result of `mergeValues`.
  */
 export class SettingsDocument {
-  #root: Part;
+  #root: Branch<Leaf>;
+  readonly #unlisted: Branch<Leaf>;
 
-  /** With `prefersSpelling`, a `spelledNumber` is a string unless the schema rejects that. */
-  constructor(layers: readonly StoredValues[], prefersSpelling: boolean = false) {
+  /**
+   * With `prefersSpelling`, a `spelledNumber` is a string unless the schema rejects that. The top-level names of `unlisted` that
+   * `values` lacks become properties that are not enumerable, so only a schema that names them sees them.
+   */
+  constructor(
+    values: StoredValues,
+    prefersSpelling: boolean = false,
+    unlisted: StoredValues = new Map(),
+  ) {
     const read = prefersSpelling ? readLeaf : typed(readLeaf);
-    this.#root = mergeLayers(layers, read);
+    this.#root = addValues(new Map(), values, read);
+    this.#unlisted = addValues(new Map(), unlisted, read);
   }
 
-  /** Reads one namespace with `readExactLeaf`. A node calls this, so a large namespace takes several turns. */
+  /** Reads the values with `readExactLeaf`. A node calls this, so a large namespace takes several turns. */
   static async exact(values: StoredValues): Promise<SettingsDocument> {
     const root: Branch<Leaf> = new Map();
     const entries = [...values];
@@ -45,14 +53,21 @@ export class SettingsDocument {
       addValues(root, entries.slice(at, at + KEYS_PER_STEP), typed(readExactLeaf));
       await pace(2 * KEYS_PER_STEP);
     }
-    const document = new SettingsDocument([]);
+    const document = new SettingsDocument(new Map());
     document.#root = root;
     return document;
   }
 
   /** Returns the document as a plain object. Values at the paths in `others` use their alternative interpretation. */
   toObject(others: readonly (readonly PropertyKey[])[] = []): unknown {
-    return toPlain(this.#root, "", new Set(others.map(joinPath)));
+    const paths = new Set(others.map(joinPath));
+    const document = toPlain(this.#root, "", paths) as object;
+    for (const [name, value] of Object.entries(toPlain(this.#unlisted, "", paths) as object)) {
+      if (!(name in document)) {
+        Object.defineProperty(document, name, { value, writable: true, configurable: true });
+      }
+    }
+    return document;
   }
 }
 
@@ -65,43 +80,6 @@ function addValues(
     addNode(root, key, value === null ? null : read(value));
   }
   return root;
-}
-
-/** Merges `upper` into `lower` if both are objects. Otherwise `upper` wins. */
-function overlay(lower: Part | undefined, upper: Part): Part {
-  if (!(lower instanceof Map && upper instanceof Map) || (listOf(lower) ?? listOf(upper))) {
-    return upper;
-  }
-  for (const [name, child] of upper) {
-    lower.set(name, overlay(lower.get(name), child));
-  }
-  return lower;
-}
-
-/** Merges the values of several namespaces by the rules of `SettingsDocument`. */
-export function mergeValues(layers: readonly StoredValues[]): StoredValues {
-  const merged = new Map<string, Buffer | null>();
-  const collect = (part: Part, key: string): void => {
-    if (!(part instanceof Map)) {
-      merged.set(key, part.value as Buffer);
-    } else if (part.size === 0 && key !== "") {
-      merged.set(key, null);
-    } else {
-      part.forEach((child, name) => collect(child, key === "" ? name : `${key}/${name}`));
-    }
-  };
-  collect(
-    mergeLayers(layers, (value) => ({ value, other: value })),
-    "",
-  );
-  return merged;
-}
-
-function mergeLayers(layers: readonly StoredValues[], read: (bytes: Buffer) => Leaf): Part {
-  return layers
-    .filter(({ size }) => size > 0)
-    .map((values) => addValues(new Map(), values, read))
-    .reduce<Part>(overlay, new Map());
 }
 
 function toPlain(node: Part, path: string, others: ReadonlySet<string>): unknown {
@@ -134,20 +112,6 @@ function decodedName(segment: string): string {
   return name === segment && segment.includes("%") && !NON_ASCII_ESCAPE.test(segment)
     ? unescapeSegment(segment)
     : name;
-}
-
-/** Like `itemsOf`, but also accepts hand-written indexes with leading zeros, unless a single one such as `@01` is a name. */
-function listOf(branch: Branch<Leaf>): Part[] | null {
-  const [first = ""] = branch.keys();
-  if (!first.startsWith("@") || (branch.size === 1 && /^@0+[1-9]/u.test(first))) {
-    return null;
-  }
-  const items = new Map(Array.from(branch, ([segment, child]) => [unpadded(segment), child]));
-  return items.size === branch.size ? itemsOf(items) : null;
-}
-
-function unpadded(segment: string): string {
-  return segment.replace(/^@0+(?=\d)/u, "@");
 }
 
 /** Returns the possible paths of a stored value and the texts of its interpretations, as a validator sees them. */

@@ -2,8 +2,9 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { KvError } from "../errors.ts";
 import {
-  markOf,
-  withMark,
+  fromEntries,
+  toJsonEntry,
+  type EntryJson,
   type MarkJson,
   type StoredValues,
 } from "../releases/values/stored-values.ts";
@@ -28,6 +29,17 @@ export interface KeptSettings {
   /** The JSON Schema of each namespace, or null. */
   readonly schemas: readonly (object | null)[];
   readonly rejection?: Rejection | null;
+  /** Null in a file of an earlier version. */
+  readonly origin: CopyOrigin | null;
+}
+
+/** Where a copy comes from. */
+export interface CopyOrigin {
+  /** The cluster's ID, or null if no node has reported it. */
+  readonly clusterId: string | null;
+  /** For `dt config`: the endpoints that it was given, and its description of the instance. */
+  readonly endpoints?: readonly string[];
+  readonly instance?: string;
 }
 
 interface FileContent {
@@ -40,11 +52,13 @@ interface FileContent {
     key: string,
     value: string | null,
     mark?: MarkJson,
+    overriders?: readonly string[],
   ])[])[];
   readonly releases: readonly number[];
   /** Earlier versions omit these. */
   readonly secrets?: readonly string[];
   readonly schemas?: readonly (object | null)[];
+  readonly origin?: CopyOrigin | null;
   readonly rejection?: Rejection | null;
 }
 
@@ -55,7 +69,7 @@ interface FileContent {
 export class SettingsFile {
   readonly #path: string;
   readonly #namespaces: readonly string[];
-  /** The file was found to belong to other namespaces, and has not been replaced. */
+  /** The file was found to belong to other namespaces or another cluster, and has not been replaced. */
   isForeign = false;
 
   constructor(path: string, namespaces: readonly string[]) {
@@ -95,6 +109,7 @@ export class SettingsFile {
       secrets = [],
       schemas = [],
       rejection = null,
+      origin = null,
     } = content;
     return {
       revision,
@@ -103,6 +118,7 @@ export class SettingsFile {
       secrets,
       schemas,
       rejection,
+      origin,
       layers: layers.map(decodeLayer),
     };
   }
@@ -116,6 +132,7 @@ export class SettingsFile {
     secrets,
     schemas,
     rejection = null,
+    origin,
   }: KeptSettings): Promise<void> {
     const content: FileContent = {
       format: 1,
@@ -127,6 +144,7 @@ export class SettingsFile {
       secrets,
       schemas,
       rejection,
+      origin,
     };
     const body = JSON.stringify(content);
     try {
@@ -135,6 +153,16 @@ export class SettingsFile {
     } catch (cause) {
       throw this.#failure("the file cannot be written", cause);
     }
+  }
+
+  /** Returns the error for a copy of another cluster than the one that responds, or null. */
+  checkCluster({ origin }: KeptSettings, clusterId: string): KvError | null {
+    const saved = origin?.clusterId ?? clusterId;
+    if (saved === clusterId) {
+      return null;
+    }
+    this.isForeign = true;
+    return this.#failure(`the file belongs to the cluster ${saved}, not to ${clusterId}`);
   }
 
   #failure(problem: string, cause?: unknown): KvError {
@@ -148,18 +176,18 @@ function hashOf(body: string): string {
 }
 
 function encodeLayer(values: StoredValues): FileContent["layers"][number] {
-  return [...values].map(([key, value]) => [
-    key,
-    value?.toString("base64") ?? null,
-    ...markOf(value),
-  ]);
+  return [...values].map(([key, value]) => {
+    const [, , ...marks] = toJsonEntry([key, value]);
+    return [key, value?.toString("base64") ?? null, ...marks];
+  });
 }
 
 function decodeLayer(layer: FileContent["layers"][number]): StoredValues {
-  return new Map(
-    layer.map(([key, text, mark]) => [
+  return fromEntries(
+    layer.map(([key, base64, ...marks]): EntryJson => [
       key,
-      withMark(text === null ? null : Buffer.from(text, "base64"), mark),
+      base64 === null ? null : { base64 },
+      ...marks,
     ]),
   );
 }

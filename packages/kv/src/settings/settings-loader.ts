@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { InstanceReport } from "../releases/records/release-records.ts";
 import { toEntries } from "../releases/values/stored-values.ts";
-import type { KeptSettings } from "./settings-file.ts";
+import type { CopyOrigin, KeptSettings } from "./settings-file.ts";
 
 /** The values of each namespace, and the releases that they come from. */
 export type SettingsContent = Pick<KeptSettings, "layers" | "releases" | "secrets" | "schemas">;
@@ -32,6 +32,8 @@ export interface SettingsLoader<T> {
   load(content: SettingsContent, loading: Loading): Promise<T>;
   /** Identifies the program. A rejection in the local file applies only to the program that made it. */
   readonly program?: string;
+  /** Is recorded in the local file. */
+  readonly origin?: Omit<CopyOrigin, "clusterId"> | undefined;
   /** Loads the content again this long after a failure, and then at growing intervals. Default: never. */
   readonly retryMs?: number;
   /** See `InstanceReport`. Default: none. */

@@ -6,7 +6,7 @@ import type { SettingsSchema } from "./settings-schema.ts";
 export interface SettingsOptions<T> {
   /** A Standard Schema validator, such as a zod schema. Its defaults fill in missing values. */
   readonly schema: SettingsSchema<T>;
-  /** The directory or directories that hold the settings. If several define a key, the last one wins. A list is one value. */
+  /** The directory or directories that hold the settings. If several define a key, the last one wins, also as `db.host` over `db/host`. A list is one value. */
   readonly namespace: string | readonly string[];
   /** Follows published releases (see `Releases`) instead of individual key writes. Default false. */
   readonly releases?: boolean | undefined;
@@ -16,11 +16,11 @@ export interface SettingsOptions<T> {
    */
   readonly instance?: Partial<Instance> | undefined;
   /**
-   * The path of a file that caches the last valid settings, for starting while the cluster is unavailable.
-   * It has a checksum, and only its owner can read it. Default: none.
+   * The path of a file that caches the last valid settings, for starting while the cluster is unavailable or rejects the login.
+   * It has a checksum, and only its owner can read it. It is ignored if a cluster with another ID responds. Default: none.
    */
   readonly file?: string | undefined;
-  /** Milliseconds to wait for the cluster at startup before falling back to the file or the defaults. Default 5000. */
+  /** Milliseconds to wait for the cluster at startup before starting from `file`, or failing without one. Default 5000. */
   readonly timeoutMs?: number | undefined;
   /** An outage after startup is reported within this many milliseconds. The client sends a read every half of this time. Default 10,000. */
   readonly staleMs?: number | undefined;

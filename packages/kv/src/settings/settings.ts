@@ -11,6 +11,7 @@ import {
   type OptionRules,
 } from "@dt/codec/internal";
 import type { KvClient } from "../client/kv-client.ts";
+import type { KvHeader } from "../command/header.ts";
 import { checker, KvError } from "../errors.ts";
 import { thisInstance } from "../releases/records/canary-rule.ts";
 import { InstanceRecord } from "../releases/instances/instance-record.ts";
@@ -55,11 +56,11 @@ const NO_CONTENT: SettingsContent = { layers: [], releases: [], secrets: [], sch
 export type SettingsSource = "server" | "file" | "defaults";
 
 /**
- * Loads an application's settings and keeps them up to date. If the cluster does not respond, it falls back
- * to the local file or else the schema's defaults, reports the problem and keeps retrying.
+ * Loads an application's settings and keeps them up to date. If the cluster does not provide them, it falls back to the local
+ * file, reports the problem and keeps retrying. It starts on the schema's defaults only if the cluster has no settings for it.
  *
- * Rejects with DT_KV_SETTINGS_INVALID if the stored settings are invalid and there is no local
- * file. Rejects with DT_KV_SETTINGS_LOCAL if the fallback does not satisfy the schema.
+ * Without a usable file, it rejects with DT_KV_SETTINGS_INVALID if the stored settings are invalid, and with DT_KV_SETTINGS_LOCAL
+ * if the cluster is unavailable or rejects the login.
  */
 export async function openSettings<T>(
   kv: KvClient,
@@ -102,6 +103,10 @@ export class Settings<T> {
   #kept: KeptSettings | null = null;
   #fileProblem: KvError | null = null;
   #hasSaved = false;
+  /** The ID of the cluster, once a node has responded to `#probe`. */
+  #clusterId: string | null = null;
+  /** A probe that any replica serves. It ends before the first load, so that a copy of another cluster is never used. */
+  #identified: Promise<unknown> | null = null;
   #retry: NodeJS.Timeout | undefined;
   /** The failed loads since the last successful one. */
   #failures = 0;
@@ -225,6 +230,7 @@ export class Settings<T> {
     const late = pause(timeoutMs, undefined, { signal }).catch(ignore);
     // Unlike a watch, a failed read names its cause, such as a rejected login.
     const probe = this.#probe(timeoutMs, signal);
+    this.#identified = this.#file === null ? null : this.#probe(timeoutMs, signal, true);
     const outage = await Promise.race([this.#seen.promise, late.then(() => probe)]);
     waiting.abort();
     if (this.#current === null) {
@@ -253,17 +259,25 @@ export class Settings<T> {
     }
   }
 
-  /** Returns null if a leader responds. A rejection is a response, and the watch reports it. */
-  async #probe(timeoutMs: number, signal: AbortSignal): Promise<KvError | null> {
+  /** Returns null if a leader responds, or with `stale` any replica. A rejection is a response, and the watch reports it. */
+  async #probe(timeoutMs: number, signal: AbortSignal, stale = false): Promise<KvError | null> {
     const [name = ""] = this.#namespaces;
     try {
       const key = this.#options.releases === true ? new ReleaseKeys(name).current : name;
-      await this.#kv.get(key, { timeoutMs, signal });
+      await this.#kv.get(key, { timeoutMs, signal, stale, onHeader: this.#onHeader });
       return null;
     } catch (error) {
       return error instanceof KvError ? null : fallbackError(KEEPING, error);
     }
   }
+
+  readonly #onHeader = ({ clusterId }: KvHeader): void => {
+    this.#clusterId = clusterId;
+    const problem = this.#kept && this.#file?.checkCluster(this.#kept, clusterId);
+    if (problem) {
+      [this.#kept, this.#rejection, this.#fileProblem] = [null, null, problem];
+    }
+  };
 
   #endOutage(): void {
     if (this.#outage !== null) {
@@ -289,6 +303,7 @@ export class Settings<T> {
       return;
     }
     this.#isLoading = true;
+    await this.#identified;
     while (this.#hasChanged) {
       this.#hasChanged = false;
       await this.#apply(this.#layers.flatMap(({ state }) => state ?? []));
@@ -429,9 +444,11 @@ export class Settings<T> {
 
   async #save(content: SettingsContent): Promise<void> {
     const revision = Math.max(...this.#layers.map(({ state }) => state?.revision ?? 0));
+    const clusterId = this.#clusterId ?? this.#kept?.origin?.clusterId ?? null;
+    const origin = { ...this.#loader.origin, clusterId };
     this.#hasSaved = true;
     await this.#file
-      ?.write({ revision, savedMs: Date.now(), ...content, rejection: this.#rejection })
+      ?.write({ revision, savedMs: Date.now(), ...content, origin, rejection: this.#rejection })
       .catch((error: unknown) => this.#report(asProblem(error)));
   }
 
@@ -460,7 +477,6 @@ export class Settings<T> {
 
   /** Falls back when the server's settings are invalid or unavailable. */
   async #useLocal(outage: KvError | null): Promise<void> {
-    const kept = this.#useFile();
     if (this.#isLoading) {
       // The server has responded in time, and only the validation is slow.
       await this.#seen.promise;
@@ -468,25 +484,23 @@ export class Settings<T> {
     if (this.#current !== null) {
       return;
     }
+    const kept = this.#useFile();
     const cause = this.problem ?? outage;
     const isRejected = cause?.code === "DT_KV_SETTINGS_INVALID";
-    if (kept === null && isRejected) {
-      throw cause;
+    if (kept === null) {
+      throw isRejected ? cause : fallbackError("there is no local copy to start from", cause);
     }
-    const from =
-      kept === null
-        ? "the defaults"
-        : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
+    const from = `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
     const loading = { isTrial: this.#rejection !== null, superseded: this.#superseded.promise };
     let value: T;
     try {
-      value = await this.#loader.load(kept ?? NO_CONTENT, loading);
+      value = await this.#loader.load(kept, loading);
     } catch (error) {
       const { cause: why } = asProblem(error);
       if (why instanceof Superseded) {
         return this.#useLocal(outage);
       }
-      if (kept !== null && why instanceof LastingRejection) {
+      if (why instanceof LastingRejection) {
         // The copy is no better, so the next start tries the assigned release again.
         this.#rejection = null;
         await this.#save(kept);
@@ -500,7 +514,7 @@ export class Settings<T> {
       // The server has responded in the meantime.
       return;
     }
-    this.#take(value, kept === null ? "defaults" : "file", kept ?? NO_CONTENT);
+    this.#take(value, "file", kept);
     const problem = fallbackError(`using ${from}`, cause);
     if (isRejected) {
       this.#findRejected();
@@ -509,7 +523,7 @@ export class Settings<T> {
     this.#problem = problem;
     this.#outage = outage && problem;
     this.#report(problem);
-    if (kept !== null && this.#rejection !== (kept.rejection ?? null)) {
+    if (this.#rejection !== (kept.rejection ?? null)) {
       await this.#save(kept);
     }
   }

@@ -174,7 +174,9 @@ class Supervisor {
   async #load(loaded: LoadedRelease, loading: Loading): Promise<void> {
     const { isTrial, wave } = loading;
     const { prefix, signal } = this.#options;
-    const variables = await variablesOf(loaded, prefix);
+    const variables = Object.fromEntries(
+      await releaseVariables(loaded.values, prefix, loaded.schema),
+    );
     this.#checkNotStopping();
     const restore = (await this.#file?.write(loaded)) ?? null;
     const running = this.#running;
@@ -344,18 +346,4 @@ class Supervisor {
       this.#exit.resolve(CliExit.interrupted);
     }
   };
-}
-
-/** A later namespace also wins if it spells a variable differently, as `DB_HOST` and `db/host` do. */
-async function variablesOf(
-  { layers, values, schema }: LoadedRelease,
-  prefix: string,
-): Promise<NodeJS.ProcessEnv> {
-  const variables: [string, string][] = [];
-  for (const layer of layers) {
-    const kept = new Map([...layer].filter(([key, value]) => values.get(key) === value));
-    const own = await releaseVariables(kept, prefix, layer === layers.at(-1) ? schema : null);
-    own.forEach((variable) => variables.push(variable));
-  }
-  return Object.fromEntries(variables);
 }

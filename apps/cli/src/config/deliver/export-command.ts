@@ -80,7 +80,7 @@ function readOnce(
   namespace: string,
   options: ExportOptions,
   release: number | undefined,
-): Promise<Omit<LoadedRelease, "layers"> & { readonly seen: ReleaseState }> {
+): Promise<LoadedRelease & { readonly seen: ReleaseState }> {
   const instance = instanceOf(options);
   return readReleases(context, namespace, options, async (releases, seen) => {
     checkExists(namespace, seen);

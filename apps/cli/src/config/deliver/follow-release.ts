@@ -1,6 +1,3 @@
-import { createHash } from "node:crypto";
-import { mkdir } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { ignore } from "@dt/codec/internal";
 import { KvClient, KvError, Settings, type Instance, type StoredValues } from "@dt/kv";
@@ -14,7 +11,8 @@ import {
 import type { CliContext } from "../../cli-context.ts";
 import { messageOf } from "../../cli-error.ts";
 import { withClient, type ConnectOptions } from "../../client/connect.ts";
-import { printable, warn, type Terminal } from "../../terminal.ts";
+import { printable, warn } from "../../terminal.ts";
+import { openCache } from "./cache-file.ts";
 
 const KEEP_ALIVE_MS = 60_000;
 
@@ -46,8 +44,7 @@ export interface Follower extends Omit<SettingsLoader<void>, "load"> {
 export interface LoadedRelease {
   /** The release of the main namespace. */
   readonly release: number;
-  /** The values of each namespace, and the result of merging them. */
-  readonly layers: readonly StoredValues[];
+  /** The merged values of all namespaces. */
   readonly values: StoredValues;
   readonly schema: object | null;
 }
@@ -69,7 +66,7 @@ export async function followRelease(
 ): Promise<void> {
   const { terminal } = context;
   const { done } = follower;
-  const file = await cacheFile(terminal, namespace, options);
+  const cache = await openCache(terminal, namespace, instanceOf(options), options);
   let settings: Settings<void>;
   let applying: Promise<void> | null = null;
   let isStarted = false;
@@ -108,13 +105,18 @@ export async function followRelease(
     namespace: [...options.base, namespace],
     releases: true,
     instance: instanceOf(options),
-    file,
+    file: cache?.file,
     timeoutMs: options.timeout,
     onProblem,
   };
   await withClient(context, options, async (client) => {
     const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
-    settings = new Settings(tree, settingsOptions, { ...follower, load, onUnlisted });
+    settings = new Settings(tree, settingsOptions, {
+      ...follower,
+      load,
+      onUnlisted,
+      origin: cache?.origin,
+    });
     // During an outage, no socket keeps the process alive.
     const timer = setInterval(ignore, KEEP_ALIVE_MS);
     const starting = settings.start();
@@ -137,9 +139,7 @@ export function loadedFrom(
   release: number,
   schema: object | null,
 ): LoadedRelease {
-  const [only, ...others] = layers;
-  const values = only !== undefined && others.length === 0 ? only : mergeValues(layers);
-  return { release, layers, values, schema };
+  return { release, values: mergeValues(layers), schema };
 }
 
 export function instanceOf({ id, label, address }: InstanceOptions): Partial<Instance> {
@@ -155,29 +155,4 @@ function rejection(cause: unknown): KvError {
   return cause instanceof KvError
     ? cause
     : new KvError({ code, problems: [messageOf(cause)] }, { cause });
-}
-
-/** The default name depends on the cluster and the instance, so that production never starts from a copy of staging. */
-async function cacheFile(
-  { cwd, env, stderr }: Terminal,
-  namespace: string,
-  options: FollowOptions,
-): Promise<string | undefined> {
-  const { cache, endpoints = env["DT_ENDPOINTS"] || cwd } = options;
-  if (cache === false) {
-    return undefined;
-  }
-  const state = env["XDG_STATE_HOME"] || (env["HOME"] && join(env["HOME"], ".local", "state"));
-  const hash = createHash("sha256").update(
-    JSON.stringify([endpoints, namespace, instanceOf(options), ...options.base]),
-  );
-  const path = cache ?? (state && join(state, "dt", `config-${hash.digest("hex").slice(0, 32)}`));
-  if (!path) {
-    warn(stderr, "dt: warning: no local copy is saved, because HOME is not set; pass --cache\n");
-    return undefined;
-  }
-  const file = resolve(cwd, path);
-  // If this fails, so does writing the copy, which is reported.
-  await mkdir(dirname(file), { recursive: true, mode: 0o700 }).catch(ignore);
-  return file;
 }

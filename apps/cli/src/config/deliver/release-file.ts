@@ -1,7 +1,7 @@
 import { chmod, readFile, realpath, rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { errorCodeOf, unlessMissing } from "@dt/codec/internal";
-import { replaceFile, toDocument } from "@dt/kv/internal";
+import { propertyOf, replaceFile, toDocument } from "@dt/kv/internal";
 import {
   isFlat,
   RELEASE_FORMATS,
@@ -30,7 +30,10 @@ export async function contentOf(
   if (key === undefined) {
     return Buffer.from(await writeRelease(values, schema, { format, prefix }));
   }
-  const stored = values.get(trimKey(key));
+  const name = trimKey(key);
+  const [, respelled] =
+    values.entries().find(([each]) => propertyOf(each) === propertyOf(name)) ?? [];
+  const stored = values.get(name) ?? respelled;
   if (!(stored instanceof Buffer)) {
     throw new CliError({
       code: "DT_CLI_NOT_FOUND",

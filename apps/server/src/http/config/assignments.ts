@@ -60,24 +60,36 @@ export class Assignments {
     return read;
   }
 
-  /** Resolves when the assignment is newer than `revision`, after `ms`, or when the signal is aborted. Rejects if the watch fails. */
-  async changed(keys: ReleaseKeys, revision: number, ms: number, gone: AbortSignal): Promise<void> {
-    const feed = this.#feeds.get(keys.namespace) ?? this.#open(keys);
+  /** Resolves when an assignment is newer than its revision, after `ms`, or when the signal is aborted. Rejects if a watch fails. */
+  async changed(
+    namespaces: readonly ReleaseKeys[],
+    revisions: readonly number[],
+    ms: number,
+    gone: AbortSignal,
+  ): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const waiter = { revision, wake: (): void => resolve(), fail: reject };
-    const timer = setTimeout(waiter.wake, gone.aborted || hasPassed(feed, waiter) ? 0 : ms);
-    gone.addEventListener("abort", waiter.wake);
-    feed.waiters.add(waiter);
+    const wake = (): void => resolve();
+    const waits = namespaces.map((keys, i) => {
+      const feed = this.#feeds.get(keys.namespace) ?? this.#open(keys);
+      const waiter = { revision: revisions[i] ?? 0, wake, fail: reject };
+      feed.waiters.add(waiter);
+      return { keys, feed, waiter };
+    });
+    const isDue = gone.aborted || waits.some(({ feed, waiter }) => hasPassed(feed, waiter));
+    const timer = setTimeout(wake, isDue ? 0 : ms);
+    gone.addEventListener("abort", wake);
     this.#waiting++;
     try {
       await promise;
     } finally {
       this.#waiting--;
       clearTimeout(timer);
-      gone.removeEventListener("abort", waiter.wake);
-      feed.waiters.delete(waiter);
-      if (feed.waiters.size === 0) {
-        this.#close(keys, feed);
+      gone.removeEventListener("abort", wake);
+      for (const { keys, feed, waiter } of waits) {
+        feed.waiters.delete(waiter);
+        if (feed.waiters.size === 0) {
+          this.#close(keys, feed);
+        }
       }
     }
   }

@@ -38,7 +38,8 @@ export async function variablesOf(
   const named = await flatten(document, (path) => variableName(path, prefix, isSpelled(path)));
   const taken = new Set(named.map(([name]) => name));
   const leaves = named.flatMap(([name, leaf]): [string, Leaf][] => {
-    const upper = isSpelled(leaf.path) ? upperName(String(leaf.path[0]), prefix) : name;
+    // `hosts[0]` is the setting `hosts/@0`, so it also gets that variable.
+    const upper = upperName(leaf.path.join("_").replace(/\[(\d+)\]/gu, "_$1"), prefix);
     const isFree = !taken.has(upper) && !RESERVED.test(upper);
     taken.add(upper);
     return isFree
@@ -116,7 +117,7 @@ export async function writeProperties(document: Document): Promise<string> {
     .join("");
 }
 
-/** Names each leaf except empty maps. Throws if two leaves get the same name, unless `lastWins`. */
+/** Names each leaf except empty maps. Throws if two leaves with different values get the same name, unless `lastWins`. */
 async function flatten(
   document: Document,
   nameOf: (path: Path) => string,
@@ -130,7 +131,7 @@ async function flatten(
     if (isScalar(leaf.value) || Array.isArray(leaf.value)) {
       const name = nameOf(leaf.path);
       const other = named.get(name);
-      if (other !== undefined && !lastWins) {
+      if (other !== undefined && !lastWins && textOf(other.value) !== textOf(leaf.value)) {
         throw unwritable(
           leaf.path,
           `this key and ${other.path.join("/")} both become ${name}`,

@@ -7,7 +7,8 @@ const PLAIN_KEY = /^(?!(?:y|yes|n|no|true|false|on|off|null|e[\d-]+)$)[a-z][\w.-
 /** A longer YAML key needs the explicit form. */
 const MAX_IMPLICIT_KEY = 1000;
 
-const exactJson = JSON as JSON & { rawJSON(text: string): unknown };
+type ExactJson = JSON & { rawJSON(text: string): unknown };
+export const exactJson: ExactJson = JSON as ExactJson;
 
 /** Integers of any size are exact. Bytes get the tag that `dt kv import` reads. */
 export function writeJson(document: Document): string {

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { ignore } from "@dt/codec/internal";
-import { KvError, Releases, type KvClient } from "@dt/kv";
+import { KvError, Releases, type KvClient, type Release } from "@dt/kv";
 import { overridersOf, propertyOf } from "@dt/kv/internal";
 import { memoryBudget, Reservation } from "@dt/rpc/internal";
 import { HttpError } from "../http-error.ts";
-import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
+import { mergeReleases, writeRelease, type ReleaseStyle } from "./release-formats.ts";
 
 const MAX_BYTES = 16 << 20;
 /** The estimated size of an entry without its key and body. */
@@ -13,12 +13,13 @@ const OVERRIDDEN_BYTES = 256;
 
 /** The release that an instance should run, or 0 for none, and the mod revisions of the assignment and the policy. */
 export interface DueRelease {
+  readonly namespace: string;
   readonly release: number;
   readonly revision: number;
   readonly policyRevision: number;
 }
 
-/** A release in one format. The ETag starts with the release number, and is equal on all nodes. */
+/** A release in one format. The ETag starts with the release number of each namespace, and is equal on all nodes. */
 export interface WrittenRelease {
   readonly body: Buffer;
   readonly etag: string;
@@ -40,13 +41,9 @@ export class ReleaseCache {
   readonly #memory = new Reservation("responses");
   #maxBytes = MAX_BYTES;
 
-  async get(
-    tree: KvClient,
-    namespace: string,
-    due: DueRelease,
-    style: ReleaseStyle,
-  ): Promise<Entry> {
-    const key = JSON.stringify([namespace, due, style]);
+  /** `due` has the bases first, and the requested namespace last. */
+  async get(tree: KvClient, due: readonly DueRelease[], style: ReleaseStyle): Promise<Entry> {
+    const key = JSON.stringify([due, style]);
     const entry = this.#entries.get(key);
     if (entry !== undefined) {
       this.#entries.delete(key);
@@ -56,7 +53,7 @@ export class ReleaseCache {
     let loading = this.#loading.get(key);
     if (loading === undefined) {
       loading = this.#queue
-        .then(async () => this.#add(key, await load(new Releases(tree, namespace), due, style)))
+        .then(async () => this.#add(key, await load(tree, due, style)))
         .finally(() => this.#loading.delete(key));
       this.#loading.set(key, loading);
       // The callers get the error.
@@ -104,18 +101,31 @@ function sizeOf(key: string, entry: Entry): number {
   return ENTRY_BYTES + key.length + bytes;
 }
 
-async function load(releases: Releases, due: DueRelease, style: ReleaseStyle): Promise<Entry> {
+async function load(
+  tree: KvClient,
+  due: readonly DueRelease[],
+  style: ReleaseStyle,
+): Promise<Entry> {
   // These reads need no quorum, so an outage does not block the queue.
-  const anywhere = { stale: true, minRevision: Math.max(due.revision, due.policyRevision) };
-  const { schema } = await releases.policy(anywhere);
-  const { values, release, files = [] } = await releases.release(due.release, anywhere);
+  const minRevision = Math.max(...due.flatMap((each) => [each.revision, each.policyRevision]));
+  const anywhere = { stale: true, minRevision };
+  const layers: Release[] = [];
+  for (const { namespace, release } of due) {
+    layers.push(await new Releases(tree, namespace).release(release, anywhere));
+  }
+  const { namespace } = due.at(-1) as DueRelease;
+  const { values, release, files = [] } = layers.at(-1) as Release;
+  const { schema } = await new Releases(tree, namespace).policy(anywhere);
   try {
-    const body = Buffer.from(await writeRelease(values, schema, style));
+    const merged =
+      due.length === 1 ? values : await mergeReleases(layers.map((each) => each.values));
+    const body = Buffer.from(await writeRelease(merged, schema, style));
     const hash = createHash("sha256").update(body).digest("hex");
     const overridden = [...(style.format === "spring" ? values : [])]
       .filter(([, value]) => overridersOf(value).some((source) => source !== ""))
       .map(([key, value]) => [propertyOf(key), overridersOf(value)] as const);
-    return { body, files, overridden, etag: `"${release}-${hash.slice(0, 16)}"` };
+    const numbers = due.map((each) => each.release).join(".");
+    return { body, files, overridden, etag: `"${numbers}-${hash.slice(0, 16)}"` };
   } catch (error) {
     // A check that did not run may succeed later, so its error is not cached.
     if (
@@ -123,7 +133,7 @@ async function load(releases: Releases, due: DueRelease, style: ReleaseStyle): P
       error.code !== "DT_KV_RELEASE_UNCHECKED" &&
       "problems" in error.fault
     ) {
-      const what = `release ${release} of ${releases.namespace} cannot be written as ${style.format}`;
+      const what = `release ${release} of ${namespace} cannot be written as ${style.format}`;
       return new HttpError("DT_HTTP_FORMAT", `${what}: ${error.fault.problems.join("; ")}`);
     }
     throw error;

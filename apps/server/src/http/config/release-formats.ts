@@ -1,10 +1,10 @@
 import type { StoredValues } from "@dt/kv";
-import { hasSpelledNumbers, toDocument, typedValue, typeOf } from "@dt/kv/internal";
+import { hasSpelledNumbers, mergeValues, toDocument, typedValue, typeOf } from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
-import { withLastSpellings } from "../../documents/spring-order.ts";
 import { unwritable, type Document } from "./document.ts";
-import { propertiesOf, variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
+import { variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
 import { writeJson, writeToml, writeYaml } from "./nested-formats.ts";
+import { writeSpring } from "./spring-format.ts";
 
 export const RELEASE_FORMATS = ["json", "yaml", "toml", "env", "properties"] as const;
 export type ReleaseFormat = (typeof RELEASE_FORMATS)[number];
@@ -14,6 +14,8 @@ export interface ReleaseStyle {
   readonly format: ReleaseFormat | "spring";
   /** Starts the name of each environment variable. */
   readonly prefix: string;
+  /** In the format `spring`: the profile expression in the namespace's name. */
+  readonly condition?: string;
 }
 
 /** Whether the format joins the segments of a key, so that two keys can get the same name. */
@@ -29,10 +31,11 @@ const MAX_DEPTH = 32;
  * a string and a number. Rejects with DT_KV_SETTINGS_INVALID if the format cannot represent the release.
  */
 export async function writeRelease(
-  values: StoredValues,
+  stored: StoredValues,
   schema: object | null,
-  { format, prefix }: ReleaseStyle,
+  { format, prefix, condition }: ReleaseStyle,
 ): Promise<string> {
+  const values = await mergeReleases([stored]);
   switch (format) {
     case "json":
       return writeJson(await documentOf(values, schema));
@@ -44,15 +47,18 @@ export async function writeRelease(
       return writeEnv(await releaseVariables(values, prefix, schema));
     case "properties":
       return writeProperties(await untypedDocumentOf(values, schema));
-    case "spring": {
-      const winners = withLastSpellings(values);
-      const properties = await propertiesOf(await documentOf(winners, schema), true);
-      return JSON.stringify(Object.fromEntries(properties));
-    }
+    case "spring":
+      return writeSpring(await documentOf(values, schema), values, condition);
   }
 }
 
-/** Returns the variables of the `env` format. Rejects like `writeRelease`. */
+/** Merges releases in a step of the scheduler of its own. */
+export async function mergeReleases(layers: readonly StoredValues[]): Promise<StoredValues> {
+  await pace(2 * layers.reduce((count, { size }) => count + size, 0));
+  return mergeValues(layers);
+}
+
+/** Returns the variables of the `env` format for the result of `mergeValues`. Rejects like `writeRelease`. */
 export async function releaseVariables(
   values: StoredValues,
   prefix: string,

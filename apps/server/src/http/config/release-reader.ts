@@ -18,7 +18,11 @@ import { ReleaseCache, type DueRelease, type WrittenRelease } from "./release-ca
 import { isFlat } from "./release-formats.ts";
 import type { ReleaseRequest } from "./release-request.ts";
 
-export interface ServedRelease extends DueRelease, WrittenRelease {}
+export interface ServedRelease extends WrittenRelease {
+  readonly release: number;
+  /** The mod revision of the assignment of each base, and then of the requested namespace. */
+  readonly revisions: readonly number[];
+}
 
 /** A caller, and the tree that it reads. A stale tree is the last known state of a cluster without a quorum. */
 export interface Access {
@@ -62,7 +66,7 @@ export class ReleaseReader {
   }
 
   /**
-   * Returns null if the instance has no release. Rejects with DT_KV_DENIED or DT_HTTP_FORMAT. The instance is recorded
+   * Returns null if the instance has no release. Rejects with DT_KV_DENIED or DT_HTTP_FORMAT, and if a base has no release. The instance is recorded
    * before this resolves, unless the request is a long poll. With `file`, only a release that was imported from that file counts.
    */
   async read(
@@ -74,16 +78,31 @@ export class ReleaseReader {
     const { admitted, isStale } = access;
     const { caller, acl } = admitted;
     const { instance, known, style, file } = request;
-    acl.check(caller, "read", keys.current);
-    acl.check(caller, "read", keys.releases);
-    const { assignment, revision, policyRevision } = await this.assignment(access, keys);
+    const all = [...request.bases, keys];
+    for (const { current, releases } of all) {
+      acl.check(caller, "read", current);
+      acl.check(caller, "read", releases);
+    }
+    const due = await Promise.all(
+      all.map(async (each): Promise<DueRelease> => {
+        const { namespace } = each;
+        const { assignment, ...revisions } = await this.assignment(access, each);
+        return {
+          namespace,
+          release: resolveRelease(namespace, assignment, instance),
+          ...revisions,
+        };
+      }),
+    );
+    const { release, revision } = due.at(-1) as DueRelease;
     if (revision === 0) {
       return null;
     }
-    const release = resolveRelease(keys.namespace, assignment, instance);
-    const due = { release, revision, policyRevision };
-    const written =
-      release === 0 ? null : await this.#cache.get(this.#client.tree, keys.namespace, due, style);
+    const absent = due.slice(0, -1).find((each) => each.release === 0);
+    if (absent !== undefined) {
+      throw isStale ? noQuorum() : noRelease(absent.namespace);
+    }
+    const written = release === 0 ? null : await this.#cache.get(this.#client.tree, due, style);
     if (file !== undefined && (written instanceof HttpError || !written?.files.includes(file))) {
       return null;
     }
@@ -93,21 +112,28 @@ export class ReleaseReader {
       !(written instanceof HttpError) &&
       written !== null &&
       !known.some(({ etag }) => etag === written.etag);
-    if (request.hasId && !isStale && !isWoken && admitted.may("write", keys.instances)) {
+    if (request.hasId && !isStale && !isWoken) {
       const isUnwritable = written instanceof HttpError;
-      const recorded = this.#records.add({
-        key: pollRecordKey(keys, `${caller.identity.kind}:${caller.identity.name}`, instance.id),
-        instance: isFlat(style.format) ? { ...instance, formats: [style.format] } : instance,
-        release: isUnwritable ? release : (known[0]?.release ?? release),
-        problem: isUnwritable ? written.message : request.problem,
-        isUnconfirmed: known.length === 0,
-      });
-      await (check === "single" ? recorded : null);
+      const user = `${caller.identity.kind}:${caller.identity.name}`;
+      const recorded = all.flatMap((each, i) =>
+        admitted.may("write", each.instances)
+          ? this.#records.add({
+              key: pollRecordKey(each, user, instance.id),
+              instance: isFlat(style.format) ? { ...instance, formats: [style.format] } : instance,
+              release: (isUnwritable ? null : known[0]?.releases[i]) ?? due[i]?.release ?? 0,
+              problem: isUnwritable ? written.message : request.problem,
+              isUnconfirmed: known.length === 0,
+            })
+          : [],
+      );
+      await (check === "single" ? Promise.all(recorded) : null);
     }
     if (written instanceof HttpError) {
       throw written;
     }
-    return written === null ? null : { ...due, ...written };
+    return written === null
+      ? null
+      : { ...written, release, revisions: due.map((each) => each.revision) };
   }
 
   close(): void {

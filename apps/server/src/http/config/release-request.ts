@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Instance } from "@dt/kv";
+import { ReleaseKeys } from "@dt/kv/internal";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import type { Query } from "../route.ts";
@@ -9,8 +10,9 @@ import { RELEASE_FORMATS, type ReleaseFormat, type ReleaseStyle } from "./releas
 const MAX_WAIT_MS = 600_000;
 const MAX_INSTANCE_CHARACTERS = 4096;
 const MAX_PROBLEM_CHARACTERS = 1000;
-/** A proxy may weaken an ETag, and a script may lose its quotes. */
-const ETAG = /\b(\d{1,15})-[0-9a-f]{16}\b/gu;
+const MAX_BASES = 8;
+/** Starts with the release of each namespace. A proxy may weaken an ETag, and a script may lose its quotes. */
+const ETAG = /\b((?:\d{1,15}\.){0,8}\d{1,15})-[0-9a-f]{16}\b/gu;
 
 /** What a client requests, and what it reports about itself. */
 export interface ReleaseRequest {
@@ -20,8 +22,10 @@ export interface ReleaseRequest {
   /** Without a quorum, the client accepts the last known release. */
   readonly allowsStale: boolean;
   readonly style: ReleaseStyle;
-  /** The responses that the client has. The first is the one that it reports on. */
-  readonly known: readonly { readonly etag: string; readonly release: number }[];
+  /** The namespaces whose settings the requested one overrides. The last one wins. */
+  readonly bases: readonly ReleaseKeys[];
+  /** The responses that the client has, with the release of each namespace. The first is the one that it reports on. */
+  readonly known: readonly { readonly etag: string; readonly releases: readonly number[] }[];
   /** Why the client rejected that response, or null. */
   readonly problem: string | null;
 }
@@ -37,6 +41,7 @@ export function parsePoll({ request, parameters: given }: Query): PollRequest {
   const name = parameters.text("format") ?? "json";
   const format = RELEASE_FORMATS.find((each) => each === name);
   const prefix = parameters.text("prefix") ?? "";
+  const bases = parameters.texts("base").map((base) => new ReleaseKeys(base));
   const waitMs = parameters.integer("waitMs") ?? 0;
   const problem = parameters.text("problem")?.slice(0, MAX_PROBLEM_CHARACTERS) || null;
   const client = parseInstance(request, parameters);
@@ -50,12 +55,17 @@ export function parsePoll({ request, parameters: given }: Query): PollRequest {
   if (waitMs > MAX_WAIT_MS) {
     throw badRequest(`waitMs: must be at most ${MAX_WAIT_MS}`);
   }
+  if (bases.length > MAX_BASES) {
+    throw badRequest(`base: must be given at most ${MAX_BASES} times`);
+  }
   const tags = [...(request.headers["if-none-match"] ?? "").matchAll(ETAG)];
-  const known = tags.map(([tag, release]) => ({ etag: `"${tag}"`, release: Number(release) }));
+  const known = tags
+    .map(([tag, numbers = ""]) => ({ etag: `"${tag}"`, releases: numbers.split(".").map(Number) }))
+    .filter(({ releases }) => releases.length === bases.length + 1);
   if (problem !== null && (known.length === 0 || !client.hasId)) {
     throw badRequest("problem: needs an id, and the rejected release's ETag in If-None-Match");
   }
-  return { ...client, style: { format, prefix }, known, problem, waitMs };
+  return { ...client, style: { format, prefix }, bases, known, problem, waitMs };
 }
 
 /** Reads `id`, `address`, `label` and `allowStale`. Throws DT_HTTP_REQUEST. */

@@ -35,9 +35,9 @@ const MEDIA_TYPES: Readonly<Record<ReleaseFormat, string>> = {
 
 const STALE = { "Dt-Stale": "true" };
 
-/** A response, and the revision of the assignment that it reflects. */
+/** A response, and the revisions of the assignments that it reflects. */
 interface Checked extends HttpResponse {
-  readonly revision: number;
+  readonly revisions: readonly number[];
   readonly isStale: boolean;
 }
 
@@ -92,6 +92,7 @@ export class ReleaseRoutes {
     if (request.waitMs === 0 || request.known.length === 0) {
       return this.#limit(() => this.#check(query, keys, request, "single"));
     }
+    const all = [...request.bases, keys];
     const endMs = performance.now() + request.waitMs;
     await this.#reader.assignments.afterWoken();
     for (let hasSlot = false; ; hasSlot = true) {
@@ -103,13 +104,13 @@ export class ReleaseRoutes {
       // Only a request that must wait takes a slot, so an outdated instance gets its release from a full node.
       if (!hasSlot) {
         this.#watches.take(signal);
-        await query.memory.reserve("watches", POLL_BYTES + headBytes(query));
+        await query.memory.reserve("watches", all.length * POLL_BYTES + headBytes(query));
       }
-      const { revision, isStale } = checked;
+      const { revisions, isStale } = checked;
       const ms = Math.min(leftMs, isStale ? STALE_RECHECK_MS : RECHECK_MS);
       await (isStale
         ? pause(ms, null, { signal })
-        : this.#reader.assignments.changed(keys, revision, ms, signal).catch((error: unknown) =>
+        : this.#reader.assignments.changed(all, revisions, ms, signal).catch((error: unknown) =>
             // The next check shows whether the cluster is unavailable.
             request.allowsStale ? pause(STALE_RECHECK_MS, null, { signal }) : Promise.reject(error),
           ));
@@ -139,7 +140,7 @@ export class ReleaseRoutes {
       body: isKnown ? "" : served.body,
       contentType: `${MEDIA_TYPES[request.style.format]}; charset=utf-8`,
       headers: { ETag: served.etag, "Dt-Release": String(served.release) },
-      revision: served.revision,
+      revisions: served.revisions,
       isStale,
     };
   }

@@ -1,12 +1,14 @@
 import { errorCode } from "@dt/cluster/internal";
-import { ReleaseKeys, SHARED } from "@dt/kv/internal";
+import { parseJson } from "@dt/codec/internal";
+import { ReleaseKeys, SHARED, unitOf } from "@dt/kv/internal";
 import { Parameters } from "../parameters.ts";
 import type { HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import { matchesProfiles, PROFILE_OPERATOR } from "../../documents/profile-expression.ts";
-import { ON_PROFILE, sourceOf, unitOf } from "../../documents/spring-order.ts";
+import { ON_PROFILE, sourceOf } from "../../documents/spring-order.ts";
 import { splitsOf } from "../../documents/spring-profiles.ts";
+import { exactJson } from "./nested-formats.ts";
 import {
   noQuorum,
   noRelease,
@@ -102,8 +104,11 @@ function withoutOverridden(
   sources: readonly Found[],
   unitsOf: Map<ServedRelease, ReadonlySet<string>>,
 ): Buffer {
+  // A float such as 1.0 must keep its spelling.
   const parse = (json: Buffer): Record<string, unknown> =>
-    JSON.parse(json.toString()) as Record<string, unknown>;
+    parseJson(json.toString(), (_name, value, { source } = {}) =>
+      typeof value === "number" ? exactJson.rawJSON(source ?? String(value)) : value,
+    ) as Record<string, unknown>;
   const defines = (name: string, property: string): boolean => {
     const source = sources.find(({ keys }) => `/${keys.namespace}`.endsWith(`/${name}`));
     if (source === undefined) {
@@ -128,7 +133,7 @@ function withoutOverridden(
   );
 }
 
-/** Rejects with DT_KV_DENIED if the caller may not read one of the application's sources that exist. */
+/** Rejects with DT_KV_DENIED if the caller may not read one of the sources that exist, unless it is withheld. */
 async function find(
   reader: ReleaseReader,
   access: Access,
@@ -145,14 +150,19 @@ async function find(
     ),
   );
   const wanted = sourcesOf(selection, stored);
+  // A grant on only the policy shows that the shared settings are withheld on purpose.
+  const shared = new ReleaseKeys(directory + SHARED);
+  const isSharedWithheld =
+    admitted.may("read", shared.policy) && !admitted.may("read", shared.current);
   const own: Found[] = [];
   for (const source of wanted) {
     const { keys, path } = source;
     // A grant on one namespace must be enough, although Spring also asks for profiles that have no settings.
     const isSkipped =
       !admitted.may("read", keys.current) &&
-      (!names.includes(path[0] ?? "") || (await reader.assignment(access, keys)).revision === 0);
-    const served = isSkipped ? null : await reader.read(access, keys, request);
+      ((isSharedWithheld && !names.includes(path[0] ?? "")) ||
+        (await reader.assignment(access, keys)).revision === 0);
+    const served = isSkipped ? null : await reader.read(access, keys, forProfile(request, path[1]));
     if (served !== null) {
       own.push({ ...source, ...served });
     }
@@ -175,6 +185,12 @@ async function find(
   return sources;
 }
 
+function forProfile(request: ReleaseRequest, profile: string = ""): ReleaseRequest {
+  return PROFILE_OPERATOR.test(profile)
+    ? { ...request, style: { ...request.style, condition: profile } }
+    : request;
+}
+
 /** Returns the readable namespaces of other applications that were imported from the file of a source, such as `web-prod` for `web/prod`. */
 async function findFile(
   reader: ReleaseReader,
@@ -192,7 +208,9 @@ async function findFile(
     for (const profile of [...conditions.slice(0, MAX_SOURCES), ofFile]) {
       const keys = new ReleaseKeys(directory + sourceOf({ application, profile }));
       const mayRead = [keys.current, keys.releases].every((k) => access.admitted.may("read", k));
-      const served = mayRead ? await reader.read(access, keys, { ...request, file }) : null;
+      const served = mayRead
+        ? await reader.read(access, keys, { ...forProfile(request, profile), file })
+        : null;
       if (served !== null) {
         // The client evaluates the condition, and `ofFile` is not among its profiles.
         const field = `"${ON_PROFILE}":"`;
@@ -258,7 +276,13 @@ function parseRequest({ request, parameters }: Query): ReleaseRequest {
   );
   const client = parseInstance(request, described);
   described.finish();
-  return { ...client, style: { format: "spring", prefix: "" }, known: [], problem: null };
+  return {
+    ...client,
+    style: { format: "spring", prefix: "" },
+    bases: [],
+    known: [],
+    problem: null,
+  };
 }
 
 /** Returns the sources with the highest precedence first. A later profile wins, then an expression, and then a later name. */

@@ -11,7 +11,7 @@ export interface Instance {
    * restarts. Default: the host name.
    */
   readonly id: string;
-  /** Default: the machine's external IP addresses. */
+  /** Default: the machine's external IP addresses, or none if a sandbox hides them, as systemd's `RestrictAddressFamilies` does without `AF_NETLINK`. */
   readonly addresses: readonly string[];
   /** Attributes that distinguish instances, such as a zone. Default: none. */
   readonly labels: Readonly<Record<string, string>>;
@@ -106,8 +106,13 @@ export function thisInstance({ id, addresses, labels = {} }: Partial<Instance> =
 }
 
 function ownAddresses(): string[] {
-  return Object.values(networkInterfaces())
-    .flatMap((addresses) => addresses ?? [])
-    .filter(({ internal }) => !internal)
-    .map(({ address }) => address);
+  try {
+    return Object.values(networkInterfaces())
+      .flatMap((addresses) => addresses ?? [])
+      .filter(({ internal }) => !internal)
+      .map(({ address }) => address);
+  } catch {
+    // Listing the interfaces needs a netlink socket, which a sandbox may forbid. Only address rules need them.
+    return [];
+  }
 }

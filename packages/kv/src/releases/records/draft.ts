@@ -121,7 +121,7 @@ export function applyDraft(base: StoredValues, entries: readonly DraftEntry[]): 
   return values;
 }
 
-/** Of two spellings, such as `db.pool` and `db/pool`, Spring gets the one that was edited last. Deleting it restores the other. */
+/** Of two spellings, such as `db.pool` and `db/pool`, readers get the one that was edited last. Deleting it restores the other. */
 function markSpellings(values: Map<string, Buffer | null>, edited: readonly string[]): void {
   const latest = new Map(edited.map((key) => [propertyOf(key), key]));
   for (const [key, value] of values) {

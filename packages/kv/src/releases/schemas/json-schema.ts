@@ -1,16 +1,17 @@
 import { SettingsDocument } from "../../settings/settings-document.ts";
 import { SchemaThread } from "./schema-thread.ts";
+import { mergeValues } from "../values/merge-values.ts";
 import type { StoredValues } from "../values/stored-values.ts";
 
 const thread = new SchemaThread({ maxChecks: 64, timeoutMs: 10_000, heapMiB: 256, idleMs: 10_000 });
 
 /** Returns the violations of a JSON Schema. They name keys, never values. Throws DT_KV_RELEASE_INVALID for an unusable schema. */
 export async function violationsOf(values: StoredValues, schema: object): Promise<string[]> {
-  return (await thread.check(values, schema, false)).violations;
+  return (await thread.check(mergeValues([values]), schema, false)).violations;
 }
 
 /**
- * Converts the values of a release to a document, with a bigint for each large integer. If the values satisfy the JSON Schema,
+ * Converts the result of `mergeValues` to a document, with a bigint for each large integer. If the values satisfy the JSON Schema,
  * it decides whether a value such as `8080` is a number or a string. `convert` replaces values after that decision.
  */
 export async function toDocument(

@@ -52,7 +52,7 @@ function respond(response: SchemaResponse): void {
 async function check({ schemaJson, values, isExact }: SchemaRequest): Promise<SchemaOutcome> {
   const isValid = await compile(JSON.parse(schemaJson) as object);
   const stored = unpackValues(values);
-  const document = isExact ? await SettingsDocument.exact(stored) : new SettingsDocument([stored]);
+  const document = isExact ? await SettingsDocument.exact(stored) : new SettingsDocument(stored);
   let rejected: SchemaIssue[] = [];
   let attempts = 0;
   const validate = (value: unknown) => {

@@ -6,7 +6,7 @@ const OVERRIDERS = new WeakMap<Buffer, readonly string[]>();
 
 /**
  * Returns a copy of a value that names the Spring sources whose documents came later and define the same property. A source is the end
- * of a namespace, such as `web/prod`, or "" for the value's own release. Only `/v1/spring` uses the mark. Earlier versions ignore it.
+ * of a namespace, such as `web/prod`, or "" for the value's own release. Only `/v1/spring` uses other sources than "". Earlier versions ignore it.
  */
 export function withOverriders(value: Buffer, sources: readonly string[]): Buffer {
   const [canonical, type] = [canonicalOf(value), typeOf(value)];
@@ -25,6 +25,11 @@ export function propertyOf(key: string): string {
   return /[%@[]/u.test(key)
     ? propertyName(key.split("/").map((segment) => indexOf(segment) ?? nameOf(segment)))
     : key.replaceAll("/", ".");
+}
+
+/** Returns the outermost list that contains a property, or else the property. A later document replaces a list whole. */
+export function unitOf(property: string): string {
+  return property.replace(/\[\d+\].*$/su, "");
 }
 
 /** A number in `path` is a list index. */

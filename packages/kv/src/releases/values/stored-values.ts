@@ -63,7 +63,7 @@ export function withMark(value: Buffer | null, mark: MarkJson | undefined): Buff
     : typedValue(value, mark.type);
 }
 
-function toJsonEntry([key, value]: readonly [string, Buffer | null]): EntryJson {
+export function toJsonEntry([key, value]: readonly [string, Buffer | null]): EntryJson {
   const overriders = overridersOf(value);
   return overriders.length === 0
     ? [key, toValueJson(value), ...markOf(value)]
