@@ -131,7 +131,7 @@ test("with TLS and logins, users call a service, and only administrators inspect
   ]) {
     const inGroup = (group: string) => ["service", ...argv, "--shard", "0", "--group", group];
     expect(await failure("admin", ...inGroup("3"))).toContain("seats has the groupId 2, not 3");
-    const missing = [...inGroup("9"), ...flags, "--user", "admin", "--timeout", "2000"];
+    const missing = [...inGroup("9"), ...flags.with(-1, "2000"), "--user", "admin"];
     await expect.poll(async () => (await dt(missing, { cwd })).stderr).toContain("--group");
   }
   expect(await failure("admin", ...sql("SELECT missing"))).not.toContain("leader:");

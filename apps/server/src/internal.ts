@@ -24,7 +24,7 @@ export { type StoredNode, flattenTree } from "./documents/flatten-tree.ts";
 export { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 export { excessOf, MAX_INPUT_BYTES, readLimitedFile, TOO_LARGE } from "./documents/input-limits.ts";
 export { overlay } from "./documents/overlay.ts";
-export { joinDocuments, readTree, readTrees } from "./documents/read-tree.ts";
+export { joinDocuments, readTree, readTrees, textOf } from "./documents/read-tree.ts";
 export { startReading } from "./documents/reading.ts";
 export { keepTypes, toValues } from "./documents/release-values.ts";
 export {

@@ -644,7 +644,10 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
     .setInputFiles({ name: "a.properties", mimeType: "text/plain", buffer });
   await page.getByLabel("Split property names").check();
   await button("Import").click();
-  await expect.poll(drafted, SOON).toEqual({ "db/password": "hunter2", "db/name": "null" });
+  // The file lacks the secret list, which is kept.
+  await expect
+    .poll(drafted, SOON)
+    .toEqual({ "db/password": "hunter2", "db/name": "null", "tokens/@0": "t1" });
   await page.getByLabel("Format of the download").selectOption("properties");
   const download = async (): Promise<string[]> => {
     const [file] = await Promise.all([page.waitForEvent("download"), button("Download").click()]);
@@ -653,10 +656,14 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
       .split("\n")
       .toSorted();
   };
-  expect(await download()).toEqual(["db.name=null", "db.password=******"]);
+  expect(await download()).toEqual([
+    "db.name=null",
+    "db.password=******",
+    "tokens[0]=******tokens/@0",
+  ]);
   await button("Reveal secrets").click();
   await button("Mask secrets").waitFor();
-  expect(await download()).toEqual(["db.name=null", "db.password=hunter2"]);
+  expect(await download()).toEqual(["db.name=null", "db.password=hunter2", "tokens[0]=t1"]);
 });
 
 test("two namespaces are compared under the secrets and permissions of both", async () => {

@@ -1,4 +1,4 @@
-import { parseTxn, txnJson } from "@dt/server/internal";
+import { parseTxn, startReading, textOf, txnJson } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { withStore, withTree, type WriteOptions } from "../client/connect.ts";
 import { LastHeader } from "./last-header.ts";
@@ -119,7 +119,12 @@ export async function runTxn(
   options: WriteOptions & RevealOptions,
 ): Promise<void> {
   const { terminal } = context;
-  const txn = parseTxn(await readInput(terminal, file));
+  const reading = startReading();
+  const text = textOf(await readInput(terminal, file), "json", reading);
+  const txn =
+    text === null
+      ? reading.problems.map(({ message }) => message).join("; ")
+      : parseTxn(Buffer.from(text));
   if (typeof txn === "string") {
     throw new CliError({ code: "DT_CLI_FILE", file, reason: txn });
   }

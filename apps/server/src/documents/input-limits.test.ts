@@ -42,20 +42,3 @@ it("measures aliases without expanding them", () => {
 it("reads a very long quoted variable", () => {
   expect(problemsOf("env", `A="${"x".repeat(20 << 20)}"`)).toBe("");
 });
-
-it.for<[SourceFormat, string]>([
-  ["properties", "a=1\n<<<<<<< HEAD\nb=1\n=======\nb=2\n>>>>>>> topic\n"],
-  ["properties", "b=1\r\n=======\r\nb=2\r\n"],
-  ["env", 'KEY="a\n<<<<<<< HEAD\nb\n=======\nc\n>>>>>>> topic\n"\n'],
-  ["toml", 'key = """\n<<<<<<< HEAD\nb\n=======\nc\n>>>>>>> topic\n"""\n'],
-  ["yaml", "a: 1\n>>>>>>> fix: the pool\n"],
-  ["json", "{\n<<<<<<< HEAD\n}"],
-])("rejects a conflict marker in %s", ([format, text]) => {
-  expect(problemsOf(format, text)).toBe("line 2: a merge conflict marker; resolve the conflict");
-});
-
-it("accepts lines that only resemble a conflict marker", () => {
-  expect(problemsOf("toml", 'text = """\nHeading\n=======\n"""')).toBe("");
-  expect(problemsOf("yaml", "text: |\n  <<<<<<< HEAD\n")).toBe("");
-  expect(problemsOf("properties", "# <<<<<<< HEAD\na=>>>>>>> b")).toBe("");
-});

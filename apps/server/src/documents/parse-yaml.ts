@@ -9,7 +9,7 @@ import {
   type CST,
   type Document,
 } from "yaml";
-import { MAX_DEPTH, MAX_LEAVES, TOO_DEEP } from "./input-limits.ts";
+import { MAX_DEPTH, TOO_DEEP } from "./input-limits.ts";
 import { describeOddSpace, ODD_SPACE } from "./odd-space.ts";
 import type { Reading } from "./reading.ts";
 
@@ -26,8 +26,8 @@ const LINE_BREAK = /\r\n?/gu;
 const ANY_ODD_SPACE = new RegExp(ODD_SPACE, "u");
 /** Matches in an unquoted string where indentation or a separator was probably meant. */
 const MISPLACED_SPACE = new RegExp(`(?:^ *-?|:)${ODD_SPACE}|${ODD_SPACE}(?:$|#)`, "mu");
-/** The parser needs about a kilobyte for each, so a file within the limit on bytes could exhaust the heap. */
-const MAX_ENTRIES = 2 * MAX_LEAVES;
+/** The parser needs about two kilobytes for each, so a file within the limit on bytes could exhaust the heap. */
+const MAX_ENTRIES = 1_500_000;
 /** Besides the open collections, the parser's stack has the document and a scalar. */
 const MAX_STACK = MAX_DEPTH + 2;
 

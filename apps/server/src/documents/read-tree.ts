@@ -1,5 +1,5 @@
 import { keyOfText, leafOf, typedValue, type Scalar } from "@dt/kv/internal";
-import { decodeText } from "./decode-text.ts";
+import { decodeText, lineAt } from "./decode-text.ts";
 import { checkLines } from "./foreign-lines.ts";
 import { excessOf, TOO_DEEP } from "./input-limits.ts";
 import { describeOddSpace, ODD_SPACE } from "./odd-space.ts";
@@ -25,6 +25,7 @@ const BAD_ESCAPE = /(?<!\\)(?:\\\\)*\\u(?![\da-fA-F]{4})/u;
 const KEY = String.raw`^[ \t]*(?![#! \t])[^=: \t]*`;
 /** Matches such a space in a key or before its value. */
 const MISPLACED_SPACE = new RegExp(String.raw`${KEY}[ \t]*(?:[=:][ \t]*)?${ODD_SPACE}`, "u");
+const SPACE_AT_SEPARATOR = new RegExp(`(?:^|[:=,]) ?${ODD_SPACE}|${ODD_SPACE} ?[:=]`, "mu");
 const QUOTED = new RegExp(String.raw`${KEY}[ \t]*[=:][ \t]*(?:"[^"]*"|'[^']*')[ \t]*$`, "u");
 
 /** Reads `.properties` as Java does. For a duplicate key, the last value wins. */
@@ -134,11 +135,18 @@ export function readTrees(
   reading: Reading,
   isSplit: boolean,
 ): Tree[] {
-  const text = decodeText(bytes, reading);
-  if (text === null || text.trim() === "" || !checkLines(text, format, reading)) {
+  const text = textOf(bytes, format, reading);
+  if (text === null || text.trim() === "") {
     return [];
   }
   const trees = readText(text, format, reading, isSplit).filter((tree) => tree !== undefined);
+  // The readers of YAML and properties name such a space themselves, because it is often valid there.
+  if (reading.problems.length > 0 && format !== "yaml" && format !== "properties") {
+    const at = text.search(SPACE_AT_SEPARATOR);
+    if (at >= 0) {
+      reading.problems.unshift({ path: "", message: describeOddSpace(lineAt(text, at)) });
+    }
+  }
   const excess = excessOf(trees, reading.keepsTypes);
   if (excess !== null) {
     reading.problems.push({ path: "", message: excess });
@@ -149,6 +157,12 @@ export function readTrees(
     reading.notes.push(note);
   }
   return trees;
+}
+
+/** Decodes a file, and makes the checks that all formats share. Returns null if it reports a problem. */
+export function textOf(bytes: Uint8Array, format: SourceFormat, reading: Reading): string | null {
+  const text = decodeText(bytes, reading);
+  return text !== null && checkLines(text, format, reading) ? text : null;
 }
 
 function readText(
