@@ -29,7 +29,7 @@ export { packValues, unpackValues, type PackedValues } from "./releases/values/s
 export * from "./releases/values/overriders.ts";
 export { typedValue, typeOf } from "./releases/values/value-type.ts";
 export { replaceFile } from "./settings/replace-file.ts";
-export { mergeValues } from "./releases/values/merge-values.ts";
+export { mergeValues, mergeValuesInTurns } from "./releases/values/merge-values.ts";
 export { SettingsFile, type KeptSettings } from "./settings/settings-file.ts";
 export {
   LastingRejection,

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { ignore } from "@dt/codec/internal";
 import { KvError, Releases, type KvClient, type Release } from "@dt/kv";
-import { overridersOf, propertyOf } from "@dt/kv/internal";
+import { mergeValuesInTurns, overridersOf, propertyOf } from "@dt/kv/internal";
 import { memoryBudget, Reservation } from "@dt/rpc/internal";
 import { HttpError } from "../http-error.ts";
-import { mergeReleases, writeRelease, type ReleaseStyle } from "./release-formats.ts";
+import { writeRelease, type ReleaseStyle } from "./release-formats.ts";
 
 const MAX_BYTES = 16 << 20;
 /** The estimated size of an entry without its key and body. */
@@ -118,7 +118,7 @@ async function load(
   const { schema } = await new Releases(tree, namespace).policy(anywhere);
   try {
     const merged =
-      due.length === 1 ? values : await mergeReleases(layers.map((each) => each.values));
+      due.length === 1 ? values : await mergeValuesInTurns(layers.map((each) => each.values));
     const body = Buffer.from(await writeRelease(merged, schema, style));
     const hash = createHash("sha256").update(body).digest("hex");
     const overridden = [...(style.format === "spring" ? values : [])]

@@ -1,5 +1,11 @@
 import type { StoredValues } from "@dt/kv";
-import { hasSpelledNumbers, mergeValues, toDocument, typedValue, typeOf } from "@dt/kv/internal";
+import {
+  hasSpelledNumbers,
+  mergeValuesInTurns,
+  toDocument,
+  typedValue,
+  typeOf,
+} from "@dt/kv/internal";
 import { pace } from "@dt/rpc/internal";
 import { unwritable, type Document } from "./document.ts";
 import { variablesOf, writeEnv, writeProperties } from "./flat-formats.ts";
@@ -35,7 +41,7 @@ export async function writeRelease(
   schema: object | null,
   { format, prefix, condition }: ReleaseStyle,
 ): Promise<string> {
-  const values = await mergeReleases([stored]);
+  const values = await mergeValuesInTurns([stored]);
   switch (format) {
     case "json":
       return writeJson(await documentOf(values, schema));
@@ -50,12 +56,6 @@ export async function writeRelease(
     case "spring":
       return writeSpring(await documentOf(values, schema), values, condition);
   }
-}
-
-/** Merges releases in a step of the scheduler of its own. */
-export async function mergeReleases(layers: readonly StoredValues[]): Promise<StoredValues> {
-  await pace(2 * layers.reduce((count, { size }) => count + size, 0));
-  return mergeValues(layers);
 }
 
 /** Returns the variables of the `env` format for the result of `mergeValues`. Rejects like `writeRelease`. */

@@ -1,13 +1,14 @@
 import { SettingsDocument } from "../../settings/settings-document.ts";
 import { SchemaThread } from "./schema-thread.ts";
-import { mergeValues } from "../values/merge-values.ts";
+import { mergeValuesInTurns } from "../values/merge-values.ts";
 import type { StoredValues } from "../values/stored-values.ts";
 
 const thread = new SchemaThread({ maxChecks: 64, timeoutMs: 10_000, heapMiB: 256, idleMs: 10_000 });
 
 /** Returns the violations of a JSON Schema. They name keys, never values. Throws DT_KV_RELEASE_INVALID for an unusable schema. */
 export async function violationsOf(values: StoredValues, schema: object): Promise<string[]> {
-  return (await thread.check(mergeValues([values]), schema, false)).violations;
+  const merged = await mergeValuesInTurns([values]);
+  return (await thread.check(merged, schema, false)).violations;
 }
 
 /**

@@ -1,5 +1,6 @@
 // One setting has several spellings: `db/hosts/@0` from YAML, and `db.hosts[0]` from a properties file. They share a property name.
 import { indexOf, itemSegment, keyOfText, keySegment, nameOf } from "../../document/key-segment.ts";
+import { complete, Slice, type Job } from "../../store/work.ts";
 import { overridersOf, propertyOf, unitOf } from "./overriders.ts";
 import type { StoredValues } from "./stored-values.ts";
 import { keepType, typeOf } from "./value-type.ts";
@@ -56,9 +57,11 @@ export class Spellings {
   readonly #values = new Set<string>();
   readonly #sections = new Set<string>();
 
-  constructor(layers: readonly StoredValues[]) {
+  /** Like the other jobs of this file, it yields for each key. */
+  *add(values: StoredValues): Job<void> {
     const seen = new Set<string>();
-    for (const [key, value] of layers.flatMap((values) => [...values])) {
+    for (const [key, value] of values) {
+      yield;
       if (value !== null && typeOf(value) !== "null") {
         this.#values.add(propertyOf(key));
       }
@@ -81,25 +84,18 @@ export class Spellings {
    * such a section it remains one name, unless `nestsAll` is set. A key also stays where a move would displace another setting.
    * If a release does not record which of two spellings is the later one, the flatter one wins.
    */
-  unify(values: StoredValues, nestsAll: boolean = false): StoredValues {
-    const sparse = sparseLists(values);
-    const moves = Array.from(values, ([key, value]) => {
-      const isFlat = isFlatPath(key, value) && !sparse.has(unitOf(propertyOf(key)));
-      const stays =
-        value === null ||
-        typeOf(value) === "variable" ||
-        (typeOf(value) !== "null" && this.#sections.has(propertyOf(key)));
-      if (stays || !isFlat) {
-        return { key, value, to: stays ? key : this.#respell(key) };
-      }
-      const [head = ""] = key.split("/", 1);
-      return { key, value, to: this.#nest(head, nestsAll) + key.slice(head.length) };
-    });
+  *unify(values: StoredValues, nestsAll: boolean = false): Job<StoredValues> {
+    const sparse = yield* sparseLists(values);
+    const moves: { key: string; value: Buffer | null; to: string; rank: number }[] = [];
+    for (const [key, value] of values) {
+      yield;
+      const to = this.#target(key, value, sparse, nestsAll);
+      moves.push({ key, value, to, rank: to === key ? -MAX_STEPS : -depthOf(key) });
+    }
     const unified = new Map<string, Buffer | null>();
     const kinds = new Map<string, Kind | "value">();
-    const rank = ({ key, to }: { key: string; to: string }): number =>
-      to === key ? -MAX_STEPS : -depthOf(key);
-    for (const { key, value, to } of moves.toSorted((a, b) => rank(a) - rank(b))) {
+    for (const { key, value, to } of moves.toSorted((a, b) => a.rank - b.rank)) {
+      yield;
       const isBlank = typeOf(value) === "null";
       const isFree =
         to === key ||
@@ -116,6 +112,21 @@ export class Spellings {
     }
     // A blank gives way to the keys that have moved below it.
     return new Map([...unified].filter(([key]) => (kinds.get(key) ?? "value") === "value"));
+  }
+
+  #target(key: string, value: Buffer | null, sparse: Set<string>, nestsAll: boolean): string {
+    const [type, property] = [typeOf(value), propertyOf(key)];
+    if (
+      value === null ||
+      type === "variable" ||
+      (type !== "null" && this.#sections.has(property))
+    ) {
+      return key;
+    }
+    const [head = ""] = key.split("/", 1);
+    return isFlatPath(key, value) && !sparse.has(unitOf(property))
+      ? this.#nest(head, nestsAll) + key.slice(head.length)
+      : this.#respell(key);
   }
 
   /** Moves the key to the most nested spelling of itself or of its closest section. All items of a list move together. */
@@ -181,9 +192,10 @@ function depthOf(key: string): number {
 }
 
 /** Returns the outermost lists that have a gap, such as `codes[404]`. As a list, it would lose its indexes. */
-function sparseLists(values: StoredValues): Set<string> {
+function* sparseLists(values: StoredValues): Job<Set<string>> {
   const lists = new Map<string, Set<number>>();
   for (const property of values.keys().map(propertyOf)) {
+    yield;
     for (const { index, 1: digits } of property.matchAll(INDEX).take(MAX_STEPS)) {
       lists.getOrInsert(property.slice(0, index), new Set()).add(Number(digits));
     }
@@ -204,7 +216,9 @@ export function otherSpellings(
     return new Map();
   }
   const values = new Map(Array.from(merged, ([key, value]) => [propertyOf(key), value]));
-  const others = new Map(new Spellings([merged]).unify(merged, true));
+  const spellings = new Spellings();
+  complete(spellings.add(merged), new Slice(0));
+  const others = new Map(complete(spellings.unify(merged, true), new Slice(0)));
   for (const key of layers.flatMap((layer) => [...layer.keys()])) {
     const value = values.get(propertyOf(key));
     if (value instanceof Buffer && !others.has(key)) {
