@@ -23,7 +23,7 @@ function config(line: string): Promise<Finished> {
 async function must(...lines: string[]): Promise<void> {
   for (const line of lines) {
     const { code, stderr } = await config(line);
-    expect(code, stderr).toBe(CliExit.ok);
+    expect(code === CliExit.ok ? "" : `${line}: ${stderr}`).toBe("");
   }
 }
 

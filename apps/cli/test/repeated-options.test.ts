@@ -28,11 +28,11 @@ const options = allOptions(program).filter(([, { long }]) => long !== "--version
 it("rejects the second use of every option that does not collect its values", () => {
   for (const [command, option] of options.filter(([, each]) => !isRepeatable(each))) {
     const { flags, description, parseArg, long = "" } = option;
-    expect(description, flags).not.toMatch(/repeatable|repeat for each/u);
+    expect(`${flags} ${description}`).not.toMatch(/repeatable|repeat for each/u);
     // Any value must be valid here.
     option.argParser((text) => text);
     const use = option.required || option.optional ? [long, "1"] : [long];
-    expect(() => command.parseOptions([...use, ...use]), `${command.name()} ${flags}`).toThrow(
+    expect(() => command.parseOptions([...use, ...use])).toThrow(
       /may be given only once|cannot be used with/u,
     );
     Object.assign(option, { parseArg });
@@ -51,7 +51,7 @@ it("keeps both values of every other option, and says so in its help", () => {
       }
       return Object.keys(command.getOptionValue(option.attributeName()) as object).length === 2;
     });
-    expect([isKept, variadic || /repeat/u.test(description)], flags).toEqual([true, true]);
+    expect([flags, isKept, variadic || /repeat/u.test(description)]).toEqual([flags, true, true]);
   }
 });
 
