@@ -26,6 +26,7 @@ paths:
   /v1/kv/{key}:
     parameters:
       - $ref: "#/components/parameters/key"
+      - $ref: "#/components/parameters/exactKey"
     get:
       operationId: getKey
       summary: Read a key.
@@ -108,6 +109,7 @@ paths:
         description: Names separated by slashes. Empty for the root.
         schema: { type: string }
         example: app/db
+      - $ref: "#/components/parameters/exactKey"
     get:
       operationId: listDirectory
       summary: List one page of a directory.
@@ -304,6 +306,7 @@ paths:
   /v1/watch/{key}:
     parameters:
       - $ref: "#/components/parameters/key"
+      - $ref: "#/components/parameters/exactKey"
     get:
       operationId: watchKey
       summary: Watch a key, a directory or a prefix.
@@ -478,6 +481,11 @@ components:
       description: Names separated by slashes.
       schema: { type: string }
       example: app/db/host
+    exactKey:
+      name: key
+      in: query
+      description: The key, if the path ends before it. Unlike in a path, no client or proxy resolves its segments `.` and `..`.
+      schema: { type: string }
     revision:
       name: revision
       in: query

@@ -597,7 +597,7 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
   await expectAccessible(page);
   // The text cannot change while it is being saved.
   await retype("a: 1\n\n\n\n\nb: 2: 3");
-  await page.route(/config\/shop\/file/u, async (route) => {
+  await page.route(/key=shop%2Ffile/u, async (route) => {
     if (route.request().method() === "POST") {
       await editor.press("ControlOrMeta+z");
       await editor.press("x");

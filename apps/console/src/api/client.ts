@@ -135,13 +135,14 @@ function remember(user: User): User {
   return user;
 }
 
-/** Encodes a key as a URL path. Browsers remove "." and ".." segments unless the adjacent slash is written as `%2F`. */
-export function keyPath(key: string): string {
-  return key
-    .split("/")
-    .map((name, at) => {
-      const slash = name === "." || name === ".." ? "%2F" : "/";
-      return `${at === 0 ? "" : slash}${encodeURIComponent(name)}`;
-    })
-    .join("");
+/**
+ * Returns the URL of a request about a key, a namespace or a topic. The name is a parameter, because browsers and proxies
+ * resolve the segments "." and ".." of a path.
+ */
+export function urlFor(
+  path: string,
+  key: string,
+  parameters: Readonly<Record<string, string>> = {},
+): string {
+  return `${path}?${new URLSearchParams({ key, ...parameters }).toString()}`;
 }

@@ -123,6 +123,8 @@ export interface Move {
 
 export interface Moves {
   readonly moves: readonly Move[];
+  /** Identifies the plan. Applying it is conditional on this. */
+  readonly plan: string;
 }
 
 /** A response that a node also gives without a quorum. */

@@ -1,7 +1,7 @@
 import { FileCode, GitCompareArrows, List } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { Namespace } from "../api/responses.ts";
-import { asApiError, keyPath, type ApiError } from "../api/client.ts";
+import { asApiError, urlFor, type ApiError } from "../api/client.ts";
 import { useLive } from "../hooks/use-live.ts";
 import { countText } from "../ui/count-text.ts";
 import { Freshness, isStale, Notice } from "../ui/notice.tsx";
@@ -29,7 +29,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
   const [error, setError] = useState<ApiError | null>(null);
   const live = useLive<Namespace>(
     urlOf(name, { reveal }),
-    ({ namespace }) => `/v1/watch/${keyPath(`config/${namespace}`)}?recursive`,
+    ({ namespace }) => urlFor("/v1/watch/", `config/${namespace}`, { recursive: "" }),
   );
   const shown =
     live.value !== null && isStale(live)

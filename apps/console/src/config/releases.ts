@@ -1,5 +1,5 @@
 import type { Namespace, Target } from "../api/responses.ts";
-import { ask, keyPath, type ApiError } from "../api/client.ts";
+import { ask, urlFor, type ApiError } from "../api/client.ts";
 
 type Edit =
   | { readonly op: "put"; readonly key: string; readonly value: string }
@@ -45,10 +45,8 @@ export interface PartProps {
 }
 
 export function urlOf(name: string, parameters: Readonly<Record<string, unknown>> = {}): string {
-  const query = Object.entries(parameters).map(
-    ([key, value]) => `${key}=${encodeURIComponent(JSON.stringify(value))}`,
-  );
-  return `/console/config/${keyPath(name)}${query.length === 0 ? "" : "?"}${query.join("&")}`;
+  const texts = Object.entries(parameters).map(([key, value]) => [key, JSON.stringify(value)] as const);
+  return urlFor("/console/config/", name, Object.fromEntries(texts));
 }
 
 export function act(name: string, action: Action): Promise<Namespace> {

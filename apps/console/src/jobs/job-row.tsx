@@ -37,7 +37,8 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
   const hasFailed = state === "dead" || state === "failed";
   const isFinished = ["completed", "failed", "canceled"].includes(state);
   const ending = state === "running" ? "cancel" : "remove";
-  const [isAsked, setAsked] = useState(false);
+  /** The question is withdrawn if the job starts or stops meanwhile. */
+  const [asked, setAsked] = useState("");
   const [partition, offset] = position.split(/[/@]/u);
   const facts = [
     ["state", state],
@@ -46,20 +47,20 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
     ...job.headers.filter(([name]) => !INTERNAL_HEADER.test(name)),
   ];
   const question = (
-    <p class="banner warning row" role="alert" onKeyDown={onEscape(() => setAsked(false))}>
+    <p class="banner warning row" role="alert" onKeyDown={onEscape(() => setAsked(""))}>
       This cannot be undone.
       <button
         type="button"
         class="danger main"
         disabled={isBusy}
         onClick={() => {
-          setAsked(false);
+          setAsked("");
           onAction?.(ending);
         }}
       >
         Yes, {ending} it
       </button>
-      <button type="button" onClick={() => setAsked(false)} ref={focus}>
+      <button type="button" onClick={() => setAsked("")} ref={focus}>
         Keep
       </button>
     </p>
@@ -67,7 +68,7 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
   const buttons =
     state === "running" ? (
       <p class="row">
-        <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
+        <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(ending)}>
           <Ban /> Cancel job
         </button>
       </p>
@@ -81,12 +82,12 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
           {hasFailed ? <RotateCcw /> : <Play />}
           {hasFailed ? "Retry" : "Run now"}
         </button>
-        <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(true)}>
+        <button type="button" class="danger" disabled={isBusy} onClick={() => setAsked(ending)}>
           <Trash2 /> Remove job
         </button>
       </p>
     );
-  const actions = isAsked ? question : buttons;
+  const actions = asked === ending ? question : buttons;
   return (
     <li>
       <details>

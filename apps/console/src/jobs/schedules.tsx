@@ -80,12 +80,16 @@ export function Schedules({ schedules, onChange }: SchedulesProps) {
       {removed === null ? null : (
         <Confirmation
           name={removed.name}
+          scope={removed.topic}
           label="Schedule name"
           action="Remove schedule"
           onCancel={() => setRemoved(null)}
           onConfirm={() => change(removed, "remove")}
         >
-          <p>The jobs that it has already sent stay in their queues.</p>
+          <p>
+            This removes the schedule <strong>{removed.name}</strong> of the topic{" "}
+            <strong>{removed.topic}</strong>. The jobs that it has already sent stay in their queues.
+          </p>
         </Confirmation>
       )}
     </section>

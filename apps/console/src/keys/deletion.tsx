@@ -17,6 +17,7 @@ export function Deletion({ name, parent, isDirectory }: DeletionProps) {
       <summary>Delete</summary>
       <Confirmation
         name={name}
+        scope={isDirectory ? "directory" : "key"}
         label="Name of the key to delete"
         action="Delete"
         onConfirm={remove}

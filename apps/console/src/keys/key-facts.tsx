@@ -1,6 +1,6 @@
 import { useCallback } from "preact/hooks";
 import type { Entry, KeyFacts } from "../api/responses.ts";
-import { ask, keyPath } from "../api/client.ts";
+import { ask, urlFor } from "../api/client.ts";
 import { useClock } from "../hooks/use-clock.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 import { CONFIG_STORE, currentStore, timeOf } from "./tree.ts";
@@ -16,7 +16,7 @@ export function Facts({ entry, isStale }: { readonly entry: Entry; readonly isSt
       isStale || currentStore() !== CONFIG_STORE
         ? null
         : {
-            ...(await ask<KeyFacts>(`/console/keys/${keyPath(key)}`)),
+            ...(await ask<KeyFacts>(urlFor("/console/keys/", key))),
             atMs: performance.now(),
           },
     [key, isStale],

@@ -1,6 +1,5 @@
 import { KeyRound } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
-import { keyPath } from "../api/client.ts";
 import type { KeyView } from "../api/responses.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
 import { useLive } from "../hooks/use-live.ts";
@@ -12,7 +11,7 @@ import { Deletion } from "./deletion.tsx";
 import { KeyList } from "./key-list.tsx";
 import { NewKey } from "./new-key.tsx";
 import { Retention } from "./retention.tsx";
-import { currentStore, joinSegments, routeOf, segmentsOf, urlOf } from "./tree.ts";
+import { currentStore, joinSegments, routeOf, keyUrl, segmentsOf } from "./tree.ts";
 import { Value } from "./value.tsx";
 import { Empty } from "../ui/empty.tsx";
 
@@ -24,10 +23,10 @@ export function Keys({ name: key }: { readonly name: string }) {
   const find = useDebounced(filter);
   const after = find === "" ? (pages.at(-1) ?? "") : "";
   const live = useLive<KeyView>(
-    urlOf("/console/browse", { key, find, after, reveal: String(reveal) }),
+    keyUrl("/console/browse", key, { find, after, reveal: String(reveal) }),
     // A search is too expensive to repeat after every write.
     ({ mayWatch }) =>
-      mayWatch && find === "" ? urlOf(`/v1/watch/${keyPath(key)}`, { recursive: "" }) : null,
+      mayWatch && find === "" ? keyUrl("/v1/watch/", key, { recursive: "" }) : null,
   );
   const {
     entry = null,

@@ -1,4 +1,4 @@
-import { ApiError, ask, keyPath } from "../api/client.ts";
+import { ApiError, ask, urlFor } from "../api/client.ts";
 import type { Entry } from "../api/responses.ts";
 
 export const CONFIG_STORE = "config";
@@ -13,10 +13,15 @@ export function urlOf(path: string, parameters: Readonly<Record<string, string>>
   return `${path}?${new URLSearchParams({ store: currentStore(), ...parameters }).toString()}`;
 }
 
+/** Returns a URL for a key of the current store. */
+export function keyUrl(path: string, key: string, parameters: Readonly<Record<string, string>>): string {
+  return urlFor(path, key, { store: currentStore(), ...parameters });
+}
+
 /** Reads a key as of a revision. Every replica that has the revision returns the same. */
 export function readKeyAt(key: string, revision: number, isStale: boolean): Promise<Entry> {
   return ask(
-    urlOf(`/v1/kv/${keyPath(key)}`, { revision: String(revision), stale: String(isStale) }),
+    keyUrl("/v1/kv/", key, { revision: String(revision), stale: String(isStale) }),
   );
 }
 
@@ -26,7 +31,7 @@ export async function writeKey(
   value: string,
 ): Promise<void> {
   if (lease === undefined) {
-    const url = urlOf(`/v1/kv/${keyPath(key)}`, { ifRevision: String(modRevision) });
+    const url = keyUrl("/v1/kv/", key, { ifRevision: String(modRevision) });
     await ask(url, { method: "PUT", body: value });
     return;
   }
@@ -44,7 +49,7 @@ export async function writeKey(
 }
 
 export function deleteKey(key: string, isDirectory: boolean): Promise<unknown> {
-  return ask(urlOf(`/v1/kv/${keyPath(key)}`, { recursive: String(isDirectory) }), {
+  return ask(keyUrl("/v1/kv/", key, { recursive: String(isDirectory) }), {
     method: "DELETE",
   });
 }

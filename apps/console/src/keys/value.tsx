@@ -1,12 +1,12 @@
 import { useState, type Dispatch, type StateUpdater } from "preact/hooks";
-import { addressOf, asApiError, keyPath, type ApiError } from "../api/client.ts";
+import { addressOf, asApiError, type ApiError } from "../api/client.ts";
 import type { Entry } from "../api/responses.ts";
 import { withEndingsOf, withLineFeeds } from "../ui/line-endings.ts";
 import { Notice } from "../ui/notice.tsx";
 import { Comparison } from "./comparison.tsx";
 import { History } from "./history.tsx";
 import { Facts } from "./key-facts.tsx";
-import { urlOf, writeKey } from "./tree.ts";
+import { keyUrl, writeKey } from "./tree.ts";
 
 interface ValueProps {
   readonly entry: Entry;
@@ -22,7 +22,7 @@ const MOST_SHOWN = 100_000;
 export function Value({ entry, mayWrite, isStale, onWritten }: ValueProps) {
   const { key, value, valueBase64 = "" } = entry;
   const [draft, setDraft] = useState<string | null>(null);
-  const rawUrl = addressOf(urlOf(`/v1/kv/${keyPath(key)}`, { raw: "", stale: String(isStale) }));
+  const rawUrl = addressOf(keyUrl("/v1/kv/", key, { raw: "", stale: String(isStale) }));
   return (
     <>
       <section>

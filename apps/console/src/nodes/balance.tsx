@@ -1,18 +1,25 @@
 import { useState } from "preact/hooks";
-import type { Move } from "../api/responses.ts";
+import type { Moves } from "../api/responses.ts";
+import { countText } from "../ui/count-text.ts";
 import { Notice } from "../ui/notice.tsx";
 import { balance } from "../overview/cluster.ts";
 import { useTask } from "../hooks/use-task.ts";
 
 /** Rebalances the groups, with a preview of the moves. */
 export function Balance() {
-  const [plan, setPlan] = useState<readonly Move[] | null>(null);
+  const [shown, setShown] = useState<Moves | null>(null);
+  const [outcome, setOutcome] = useState("");
   const { error, isBusy, run } = useTask();
-  const showPlan = (): void => run(async () => setPlan(await balance(true)));
+  const plan = shown?.moves ?? null;
+  const showPlan = (): void =>
+    run(async () => {
+      setOutcome("");
+      setShown(await balance());
+    });
   const applyPlan = (): void =>
     run(async () => {
-      await balance(false);
-      setPlan(null);
+      const { moves } = await balance(shown?.plan).finally(() => setShown(null));
+      setOutcome(`The balance is complete after ${countText(moves.length, "move")}.`);
     });
   return (
     <section>
@@ -37,6 +44,7 @@ export function Balance() {
           </button>
         </>
       )}
+      <p role="status">{outcome}</p>
       <Notice error={error} />
     </section>
   );

@@ -1,4 +1,4 @@
-import type { Cluster, Domain, Move, Moves, Overview, Risk, SomeGroups } from "../api/responses.ts";
+import type { Cluster, Domain, Moves, Overview, Risk, SomeGroups } from "../api/responses.ts";
 import { ask } from "../api/client.ts";
 
 export function loadOverview(): Promise<Overview> {
@@ -10,9 +10,9 @@ export function loadCluster(find: string, limit: number): Promise<Cluster> {
   return ask(`/console/cluster?find=${encodeURIComponent(find)}&limit=${limit}`);
 }
 
-/** Spreads replicas and leaders evenly. With `isTrial`, only returns the plan. */
-export async function balance(isTrial: boolean): Promise<readonly Move[]> {
-  return (await act({ action: "balance", isTrial })).moves;
+/** Spreads replicas and leaders evenly, if that still takes the moves of `plan`. Without `plan`, only returns the moves. */
+export function balance(plan?: string): Promise<Moves> {
+  return act({ action: "balance", plan });
 }
 
 /** Drains a node, or ends the drain. */

@@ -1,5 +1,5 @@
 import type { LagHistory, Messages, Queue, TopicView } from "../api/responses.ts";
-import { ask } from "../api/client.ts";
+import { ask, urlFor } from "../api/client.ts";
 
 /** Loads the topics and consumer groups whose names contain `find`, up to the given limits. */
 export function loadQueue(find: string, topics: number, consumers: number): Promise<Queue> {
@@ -9,11 +9,11 @@ export function loadQueue(find: string, topics: number, consumers: number): Prom
 
 /** Loads a page of partitions. With null, loads the first page that has messages. */
 export function loadTopic(topic: string, from: number | null): Promise<TopicView> {
-  return ask(`${pathOf(topic)}${from === null ? "" : `?from=${from}`}`);
+  return ask(`${pathOf(topic)}${from === null ? "" : `&from=${from}`}`);
 }
 
 export function loadLag(topic: string): Promise<LagHistory> {
-  return ask(`${pathOf(topic)}?lag`);
+  return ask(`${pathOf(topic)}&lag`);
 }
 
 /** The start position. Null for the latest messages. */
@@ -21,7 +21,7 @@ export type Start = { readonly offset: number } | { readonly time: number } | nu
 
 export function readMessages(topic: string, partition: number, start: Start): Promise<Messages> {
   const from = Object.entries(start ?? {}).map(([name, value]) => `&${name}=${value}`);
-  return ask(`${pathOf(topic)}?partition=${partition}${from.join("")}`);
+  return ask(`${pathOf(topic)}&partition=${partition}${from.join("")}`);
 }
 
 /** Resends dead letters to their source topic. Resolves with their number. */
@@ -37,5 +37,5 @@ export async function sendBack(
 }
 
 function pathOf(topic: string): string {
-  return `/console/queue/${encodeURIComponent(topic)}`;
+  return urlFor("/console/queue/", topic);
 }

@@ -7,6 +7,8 @@ import { useTask } from "../hooks/use-task.ts";
 interface ConfirmationProps {
   /** The text that the user must type to confirm. */
   readonly name: string;
+  /** What else identifies the operation and its object. */
+  readonly scope?: string;
   /** Label of the input field. */
   readonly label: string;
   /** Label of the button. */
@@ -18,8 +20,12 @@ interface ConfirmationProps {
   readonly onConfirm: (form: HTMLFormElement) => Promise<void>;
 }
 
-/** Confirms an irreversible or risky operation. */
-export function Confirmation({
+/** Confirms an irreversible or risky operation. Text that was typed for one object never confirms another. */
+export function Confirmation(props: ConfirmationProps) {
+  return <Form key={JSON.stringify([props.action, props.scope, props.name])} {...props} />;
+}
+
+function Form({
   name,
   label,
   action,
@@ -27,6 +33,8 @@ export function Confirmation({
   onCancel,
   onConfirm,
 }: ConfirmationProps) {
+  // A field cannot hold a line break, and a page shows several spaces as one.
+  const wanted = /^\s|\s$|\s\s|[^\S ]|\p{C}/u.test(name) ? quoted(name) : name;
   const [typed, setTyped] = useState("");
   const { error, isBusy, run } = useTask();
   const submit = (event: SubmitEvent): void => {
@@ -45,7 +53,7 @@ export function Confirmation({
     >
       {children}
       <p>
-        Type <code>{name}</code> to confirm.
+        Type <code>{wanted}</code> to confirm.
       </p>
       <p class="row">
         <input
@@ -55,7 +63,7 @@ export function Confirmation({
           ref={onCancel === undefined ? null : focus}
           onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         />
-        <button type="submit" class="danger main" disabled={isBusy || typed !== name}>
+        <button type="submit" class="danger main" disabled={isBusy || typed !== wanted}>
           {isBusy ? "In progress…" : action}
         </button>
         {onCancel === undefined ? null : (
@@ -66,5 +74,13 @@ export function Confirmation({
       </p>
       <Notice error={error} />
     </form>
+  );
+}
+
+/** Writes a name as a JSON string in which every space and invisible character is an escape. */
+function quoted(name: string): string {
+  return JSON.stringify(name).replaceAll(
+    /[\s\p{C}]/gu,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 }

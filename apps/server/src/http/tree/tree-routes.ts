@@ -14,7 +14,7 @@ import { readBody } from "../read-body.ts";
 import { jsonResponse, type HttpResponse } from "../response.ts";
 import type { Handle, Query, Route } from "../route.ts";
 import { eventStream } from "./event-stream.ts";
-import { keyOf } from "./key-path.ts";
+import { takeKey } from "./key-path.ts";
 import { grantLease, renewLease, revokeLease } from "./lease-routes.ts";
 import { nodeJson } from "./node-json.ts";
 import { OpenWatches } from "./open-watches.ts";
@@ -255,7 +255,7 @@ export class TreeRoutes {
   /** Wraps a handler for the key in the path with a permission check. */
   #call(right: KvPermission, run: (call: TreeCall) => Promise<HttpResponse>): Handle {
     return this.#admit(async (query, { caller, acl, store }) => {
-      const key = keyOf(query.rest);
+      const key = takeKey(query);
       const parameters = new Parameters(query.parameters);
       // A stale read may use a stale ACL.
       const isStale = new Parameters(query.parameters).flag("stale");

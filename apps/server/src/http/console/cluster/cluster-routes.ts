@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { ClusterAdmin, CONFIG_GROUP_ID, type ClusterStatus } from "@dt/cluster";
 import {
   checkDrained,
@@ -49,7 +50,8 @@ const id = z.int().positive();
 
 const CLUSTER_ACTION = z.discriminatedUnion("action", [
   z.strictObject({ action: z.literal("drain"), nodeId: id, ends: z.boolean() }),
-  z.strictObject({ action: z.literal("balance"), isTrial: z.boolean() }),
+  /** `plan` is the id of the plan that the user saw. Without it, nothing moves. */
+  z.strictObject({ action: z.literal("balance"), plan: z.string().optional() }),
   z.strictObject({ action: z.literal("transfer"), groupId: id, leaderId: id }),
   /** With a null successor, the node's groups move to the other nodes. */
   z.strictObject({
@@ -69,17 +71,35 @@ async function administrate(
   const admin = new ClusterAdmin(raft, { timeoutMs: ACTION_TIMEOUT_MS });
   switch (action.action) {
     case "balance":
-      return { moves: await admin.balance({ isTrial: action.isTrial }) };
+      return balance(admin, action.plan);
     case "drain":
       await admin.drain(action.nodeId, action.ends);
       break;
     case "transfer":
+      await checkMayLead(admin, action.leaderId);
       await admin.transfer(action.groupId, action.leaderId);
       break;
     case "replace":
       await admin.replaceNode(action.nodeId, action.successor);
   }
-  return { moves: [] };
+  return { moves: [], plan: "" };
+}
+
+async function balance(admin: ClusterAdmin, seen: string | undefined): Promise<Moves> {
+  const moves = await admin.balance({ isTrial: true });
+  const plan = hash("sha256", JSON.stringify(moves));
+  if (seen !== undefined && seen !== plan) {
+    throw new HttpError("DT_HTTP_CHANGED", "the cluster has changed, and needs another plan");
+  }
+  return { moves: seen === undefined ? moves : await admin.balance(), plan };
+}
+
+/** A drained node would pass the leadership on at once. */
+async function checkMayLead(admin: ClusterAdmin, nodeId: number): Promise<void> {
+  const { nodes } = await admin.lookAnyway();
+  if (nodes.some((node) => node.nodeId === nodeId && node.isDrained)) {
+    throw new HttpError("DT_HTTP_CHANGED", `node ${nodeId} is drained, so it cannot lead`);
+  }
 }
 
 const MAX_ACTION_BYTES = 10_000;

@@ -21,7 +21,7 @@ import { Parameters } from "../../parameters.ts";
 import { readBody } from "../../read-body.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
-import { keyOf } from "../../tree/key-path.ts";
+import { takeKey } from "../../tree/key-path.ts";
 import type { Admission, Admitted } from "../admission.ts";
 import { Reveals } from "../audit-routes.ts";
 import { parseBody } from "../parse-body.ts";
@@ -72,7 +72,7 @@ export class ConfigRoutes {
   }
 
   async #show(query: Query): Promise<HttpResponse> {
-    const namespace = keyOf(query.rest);
+    const namespace = takeKey(query);
     const user = await this.#admission.admitStale(query.request);
     const { tree, isStale } = await this.#reader.open(user);
     const given = new Parameters(query.parameters);
@@ -157,7 +157,7 @@ export class ConfigRoutes {
   async #act(query: Query): Promise<HttpResponse> {
     const user = await this.#admission.admit(query.request);
     const { caller, acl } = user;
-    const releases = new Releases(this.#client.onBehalfOf(caller).tree, keyOf(query.rest));
+    const releases = new Releases(this.#client.onBehalfOf(caller).tree, takeKey(query));
     const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the edits are too large");
     const action = parseBody(CONFIG_ACTION, await readBody(query, MAX_BODY_BYTES, tooLarge));
     const isDraftOnly =

@@ -2,7 +2,7 @@ import type { NodeClient } from "@dt/cluster/internal";
 import type { KeyFacts } from "@dt/console/answers";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
-import { keyOf } from "../../tree/key-path.ts";
+import { takeKey } from "../../tree/key-path.ts";
 import type { Admission } from "../admission.ts";
 import { askEach } from "../ask-nodes.ts";
 
@@ -12,12 +12,12 @@ export function keyRoute(client: NodeClient, admission: Admission): Route {
 }
 
 async function showKey(
-  { request, rest }: Query,
+  query: Query,
   { known, raft, tree }: NodeClient,
   admission: Admission,
 ): Promise<HttpResponse> {
-  const key = keyOf(rest);
-  const { caller, acl } = await admission.admit(request);
+  const key = takeKey(query);
+  const { caller, acl } = await admission.admit(query.request);
   acl.check(caller, "read", key);
   const id = (await tree.get(key))?.lease;
   const [views, leases] = await Promise.all([

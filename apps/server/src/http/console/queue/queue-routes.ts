@@ -17,7 +17,7 @@ import { Parameters } from "../../parameters.ts";
 import { readBody } from "../../read-body.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
-import { keyOf } from "../../tree/key-path.ts";
+import { takeKey } from "../../tree/key-path.ts";
 import type { Admission, Admitted } from "../admission.ts";
 import { askEach } from "../ask-nodes.ts";
 import { parseBody } from "../parse-body.ts";
@@ -67,12 +67,12 @@ async function visibleConsumers(client: NodeClient, user: Admitted): Promise<Con
 }
 
 async function showQueue(
-  { rest, parameters }: Query,
+  query: Query,
   client: NodeClient,
   user: Admitted,
 ): Promise<HttpResponse> {
-  const topic = keyOf(rest);
-  const given = new Parameters(parameters);
+  const topic = takeKey(query);
+  const given = new Parameters(query.parameters);
   if (topic === "") {
     const wanted = {
       find: given.text("find") ?? "",
@@ -232,7 +232,7 @@ async function act(query: Query, { raft }: NodeClient, user: Admitted): Promise<
   const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the request body is too large");
   const body = await readBody(query, MAX_ACTION_BYTES, tooLarge);
   const { partition, offset, count } = parseBody(ACTION, body);
-  const topic = keyOf(query.rest);
+  const topic = takeKey(query);
   // The dead-letter topic records the retries.
   checkTopic(user, "write", topic);
   const mq = new MqClient(raft);
