@@ -100,6 +100,7 @@ export const TIERS = {
     "apps/server/test/e2e/console-jobs",
     "apps/server/test/e2e/console-queue",
     "apps/server/test/e2e/console-secrets",
+    "apps/server/test/e2e/console-team",
     "apps/server/test/console-login",
     "apps/server/test/console-tenant",
     "apps/cli/test/completion",

@@ -6,7 +6,6 @@ import {
   Layers,
   ListChecks,
   Lock,
-  LogOut,
   MapPinOff,
   ScrollText,
   Server,
@@ -15,17 +14,18 @@ import {
 } from "lucide-preact";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { ApiError, asApiError, findUser, LOGGED_OUT, logOut, type User } from "./api/client.ts";
+import { ApiError, asApiError, continueAs, findUser, LOGGED_OUT, type User } from "./api/client.ts";
 import { Audit } from "./audit/audit.tsx";
 import { Config } from "./config/config.tsx";
 import { Jobs } from "./jobs/jobs.tsx";
 import { Keys } from "./keys/keys.tsx";
 import { Leases } from "./leases/leases.tsx";
-import { LogIn } from "./log-in.tsx";
+import { LogIn, LogOut } from "./log-in.tsx";
 import { Nodes } from "./nodes/nodes.tsx";
 import { Notice } from "./ui/notice.tsx";
 import { Overview } from "./overview/overview.tsx";
 import { useRetry } from "./hooks/use-retry.ts";
+import { mayDiscard } from "./hooks/use-unsaved.ts";
 import { Queue } from "./queue/queue.tsx";
 import { Empty } from "./ui/empty.tsx";
 import { Services } from "./services/services.tsx";
@@ -33,11 +33,19 @@ import { Services } from "./services/services.tsx";
 /** The server writes the name of the cluster into the title. */
 const CLUSTER = document.title;
 
-/** Returns the URL fragment. */
+/** Returns the URL fragment. It stays the same if the user wants to keep unsaved edits. */
 function useRoute(): string {
   const [route, setRoute] = useState(location.hash.slice(1));
   useEffect(() => {
-    const follow = (): void => setRoute(location.hash.slice(1));
+    let shown = location.href;
+    const follow = (): void => {
+      if (location.href === shown || mayDiscard()) {
+        shown = location.href;
+        setRoute(location.hash.slice(1));
+      } else {
+        history.replaceState(null, "", shown);
+      }
+    };
     window.addEventListener("hashchange", follow);
     return () => window.removeEventListener("hashchange", follow);
   }, []);
@@ -97,9 +105,11 @@ export function App() {
   /** The page stays mounted but hidden after its session, so that the same user gets unsaved edits back. */
   const [isEnded, setEnded] = useState(false);
   const admit = (user: User): void => {
+    continueAs(user);
     setAdmission(user);
     setEnded(false);
   };
+  const leave = (): void => setAdmission("rejected");
   const enter = (): void => {
     findUser().then(admit, (error: unknown) => {
       const isRejected = error instanceof ApiError && error.status === 401;
@@ -132,7 +142,7 @@ export function App() {
       </main>
     );
   }
-  const { user, isRestricted = false } = admission;
+  const { user, token, isRestricted = false } = admission;
   const frame = (
     <div class="frame" key={user} hidden={isEnded}>
       <header>
@@ -160,15 +170,11 @@ export function App() {
           )}
         </nav>
         {user === "" ? null : (
-          <p class="user">
+          <div class="user">
             <span>{user}</span>
-            <button
-              type="button"
-              onClick={() => void logOut().finally(() => setAdmission("rejected"))}
-            >
-              <LogOut /> Log out
-            </button>
-          </p>
+{/* A certificate logs in again with each request. */}
+{token === "" ? null : <LogOut onDone={leave} />}
+          </div>
         )}
       </header>
       <main tabIndex={-1}>
@@ -191,7 +197,7 @@ export function App() {
   return (
     <>
       {frame}
-      {isEnded ? <LogIn cluster={CLUSTER} endedUser={user} onUser={admit} /> : null}
+      {isEnded ? <LogIn cluster={CLUSTER} endedUser={user} onUser={admit} onLeave={leave} /> : null}
     </>
   );
 }

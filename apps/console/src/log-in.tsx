@@ -1,6 +1,8 @@
-import { Boxes } from "lucide-preact";
-import { useState } from "preact/hooks";
-import { asApiError, logIn, type ApiError, type User } from "./api/client.ts";
+import { Boxes, LogOut as LogOutIcon } from "lucide-preact";
+import { useEffect, useState } from "preact/hooks";
+import { asApiError, findUser, logIn, logOut, type ApiError, type User } from "./api/client.ts";
+import { useTask } from "./hooks/use-task.ts";
+import { mayDiscard } from "./hooks/use-unsaved.ts";
 import { Notice } from "./ui/notice.tsx";
 import { textField } from "./ui/text-field.ts";
 
@@ -8,13 +10,27 @@ export function LogIn({
   cluster,
   endedUser,
   onUser,
+  onLeave,
 }: {
   readonly cluster: string;
   /** The user whose session has ended. */
   readonly endedUser?: string;
   readonly onUser: (user: User) => void;
+  readonly onLeave?: () => void;
 }) {
   const [error, setError] = useState<ApiError | null>(null);
+  /** The session that another tab has begun. */
+  const [other, setOther] = useState<User | null>(null);
+  useEffect(() => {
+    const look = (): void =>
+      void findUser().then(
+        (found) => setOther(found.token === "" ? null : found),
+        () => setOther(null),
+      );
+    look();
+    window.addEventListener("focus", look);
+    return () => window.removeEventListener("focus", look);
+  }, []);
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -34,6 +50,15 @@ export function LogIn({
           continue with your unsaved edits. Reloading the page discards them.
         </p>
       )}
+      {other === null ? null : (
+        <div class="banner warning row" role="status">
+          Another tab is logged in as {other.user}.
+          <button type="button" onClick={() => (other.user === endedUser || mayDiscard()) && onUser(other)}>
+            Continue as {other.user}
+          </button>
+          <LogOut onDone={() => { setOther(null); onLeave?.(); }} />
+        </div>
+      )}
       <form onSubmit={submit}>
         <label>
           User <input name="user" autocomplete="username" required autofocus />
@@ -48,5 +73,22 @@ export function LogIn({
       </form>
       <Notice error={error} />
     </main>
+  );
+}
+
+/** Ends the browser's session, or says that it has not ended. */
+export function LogOut({ onDone }: { readonly onDone: () => void }) {
+  const { error, isBusy, run } = useTask();
+  return (
+    <>
+      <button type="button" disabled={isBusy} onClick={() => mayDiscard() && run(() => logOut().then(onDone))}>
+        <LogOutIcon /> Log out
+      </button>
+      {error === null ? null : (
+        <p class="notice" role="alert">
+          You are still logged in, because {error.message}. Try again.
+        </p>
+      )}
+    </>
   );
 }

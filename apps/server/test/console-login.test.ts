@@ -3,11 +3,12 @@ import { join } from "node:path";
 import { ClusterAcl } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
-import { TIMEOUT_MS, until } from "@dt/test-kit";
+import { needs, TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { chromium } from "playwright-core";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { findChromium } from "./e2e/find-chromium.ts";
+import { CHROMIUM, scratchPage } from "./e2e/scratch-page.ts";
 import { ask, startNodes, type Asked, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
 
 const PASSWORD = "correct horse";
@@ -132,11 +133,12 @@ it("a user with permission on one configuration namespace can work with it", asy
   };
   expect((await send("GET", path, { cookie })).status).toBe(200);
   expect((await send("GET", "/console/config/webshop", { cookie })).status).toBe(403);
-  const edit = { action: "edit", edits: [{ op: "put", key: "color", value: "blue" }] };
+  const read = async (): Promise<string> => JSON.parse((await send("GET", path, { cookie })).body).seen;
+  const edit = { action: "edit", seen: await read(), edits: [{ op: "put", key: "color", value: "blue" }] };
   expect((await act(edit)).status).toBe(403);
   await acl.grant("web", "write", "config/web");
-  const { seen } = JSON.parse((await act(edit)).body);
-  expect((await act({ action: "publish", seen })).status).toBe(200);
+  expect((await act(edit)).status).toBe(200);
+  expect((await act({ action: "publish", seen: await read() })).status).toBe(200);
   await acl.turn(false);
 });
 
@@ -166,4 +168,40 @@ it("a session that ends in one tab ends in all", async (context) => {
   await second.getByLabel("Password").waitFor();
   await first.bringToFront();
   await first.getByLabel("Password").waitFor();
+});
+
+it("a request with the token of another session is rejected, and a login ends the earlier session", async () => {
+  const [bob, alice] = [await logIn("bob"), await logIn("alice")];
+  const mixed = { cookie: alice.cookie, "Dt-Token": bob.token };
+  expect((await send("GET", "/console/overview", mixed)).status).toBe(401);
+  const Authorization = `Basic ${btoa(`alice:${PASSWORD}`)}`;
+  await send("POST", "/console/session", { cookie: bob.cookie, Authorization });
+  expect((await send("GET", "/console/session", { cookie: bob.cookie })).status).toBe(401);
+});
+
+it("a key is named in the path or in a parameter, and exactly", async () => {
+  const headers = { Authorization: `Basic ${btoa(`alice:${PASSWORD}`)}` };
+  const put = async (path: string) => JSON.parse((await send("PUT", path, headers)).body);
+  expect(await put("/v1/kv/?key=../a+b")).toMatchObject({ key: "../a b" });
+  expect(await put("/v1/kv/a?key=b")).toMatchObject({ code: "DT_HTTP_REQUEST" });
+  expect(await put("/v1/kv/?store=config&key=%FF")).toMatchObject({ code: "DT_KV_KEY_UTF8" });
+});
+
+// This test is the last, because it leaves the clock of this process advanced.
+it("an idle session expires, and its page keeps the unsaved text", needs("Chromium", CHROMIUM !== null), async () => {
+  const page = await scratchPage();
+  await page.goto(`http://127.0.0.1:${node.httpPort}/console/#/keys/idle`);
+  const enter = async (): Promise<void> => {
+    await page.getByLabel("User").fill("alice");
+    await page.getByLabel("Password").fill(PASSWORD);
+    await page.getByRole("button", { name: "Log in" }).click();
+  };
+  await enter();
+  await page.getByLabel("Value").fill("unsaved");
+  const now = performance.now.bind(performance);
+  vi.spyOn(performance, "now").mockImplementation(() => now() + 31 * 60_000);
+  await page.getByText("Your session has ended").waitFor();
+  await enter();
+  await page.getByRole("button", { name: "Create" }).waitFor();
+  expect(await page.getByLabel("Value").inputValue()).toBe("unsaved");
 });

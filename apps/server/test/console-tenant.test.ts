@@ -72,6 +72,8 @@ beforeAll(async () => {
   atEnd(() => browser.close());
   page = await browser.newPage();
   page.setDefaultTimeout(TIMEOUT_MS);
+  // A test may leave unsaved text.
+  page.on("dialog", (dialog) => void dialog.accept());
   page.on("pageerror", (error) => void complaints.push(String(error)));
   page.on("console", (message) => {
     if (message.text().includes("Content Security Policy")) {
@@ -704,7 +706,7 @@ test("a rolling release shows its wave and its failure, and is audited", async (
   await page
     .getByText(/Release 2 failed in wave 3, and release 1 was restored: .*too slow/u)
     .waitFor();
-  await shows(".waves .failed, .time-line .tag", ["100 % Wave 3: failed", "failed", "live"]);
+  await shows(".waves .failed, .time-line .tag", ["100 % Wave 3: failed", "live", "failed"]);
   const records = await readAudit(raft, { target: "shop/waves", limit: 9 });
   expect(records.map(({ user, action, detail }) => `${user} ${action} ${detail}`)).toEqual([
     "scram:root rollback release 1; automatic, because release 2 failed in wave 3",

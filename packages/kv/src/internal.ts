@@ -66,6 +66,7 @@ export { MAX_VALUE_BYTES } from "./store/record.ts";
 export { type PartDigest, digestNext, digestPart } from "./store/part-digest.ts";
 export { addDirectoryCommands } from "./server/kv-commands.ts";
 export { diffBytes, diffValues } from "./releases/values/stored-values.ts";
+export { applyDraft, toEntry } from "./releases/records/draft.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { resolveRelease } from "./releases/records/canary-rule.ts";
 export { checker } from "./errors.ts";

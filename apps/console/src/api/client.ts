@@ -32,6 +32,10 @@ export interface User {
 export const LOGGED_OUT = "dt-logged-out";
 export const LOGGED_IN = "dt-logged-in";
 
+/** Longer than the node's own limits, whose errors say more. */
+const TIMEOUT_MS = 35_000;
+/** The node needs no other node for this. */
+const LOG_OUT_MS = 5000;
 const SESSION = "/console/session";
 let isEnded = false;
 let userName = "";
@@ -47,7 +51,7 @@ export interface Request {
   readonly method?: "GET" | "PUT" | "POST" | "DELETE";
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  readonly signal?: AbortSignal;
+  readonly timeoutMs?: number;
 }
 
 /** Makes a path of the node relative to the page, because a proxy may serve the node under a prefix. */
@@ -64,13 +68,14 @@ export async function ask<T>(path: string, request: Request = {}): Promise<T> {
     "Dt-Token": token,
     ...request.headers,
   };
-  const response = await fetch(addressOf(path), { ...request, headers }).catch((cause: unknown) => {
-    if (request.signal?.aborted === true) {
-      throw cause;
-    }
-    throw new ApiError(0, OFFLINE, "the node does not respond");
-  });
-  const text = await response.text();
+  const { timeoutMs = TIMEOUT_MS, ...init } = request;
+  const signal = AbortSignal.timeout(timeoutMs);
+  const [response, text] = await fetch(addressOf(path), { ...init, headers, signal })
+    .then(async (received) => [received, await received.text()] as const)
+    .catch(() => {
+      const within = signal.aborted ? ` within ${timeoutMs / 1000} s` : "";
+      throw new ApiError(0, OFFLINE, `the node does not respond${within}`);
+    });
   if (response.ok && !isPage(text)) {
     return JSON.parse(text) as T;
   }
@@ -112,27 +117,28 @@ function isPage(text: string): boolean {
   return /^\s*</u.test(text);
 }
 
-export async function findUser(): Promise<User> {
-  return remember(await ask<User>(SESSION));
+/** Returns the user as whom the browser is logged in, which another tab may have changed. */
+export function findUser(): Promise<User> {
+  return ask(SESSION);
 }
 
-export async function logIn(user: string, password: string): Promise<User> {
+export function logIn(user: string, password: string): Promise<User> {
   const bytes = new TextEncoder().encode(`${user}:${password}`);
   const credentials = btoa(String.fromCharCode(...bytes));
   const headers = { Authorization: `Basic ${credentials}` };
-  return remember(await ask<User>(SESSION, { method: "POST", headers }));
+  return ask(SESSION, { method: "POST", headers });
 }
 
 export async function logOut(): Promise<void> {
-  await ask(SESSION, { method: "DELETE" });
+  await ask(SESSION, { method: "DELETE", timeoutMs: LOG_OUT_MS });
   token = "";
 }
 
-function remember(user: User): User {
+/** Sends all further requests as this user. */
+export function continueAs(user: User): void {
   ({ token, user: userName } = user);
   isEnded = false;
   window.dispatchEvent(new Event(LOGGED_IN));
-  return user;
 }
 
 /**

@@ -240,8 +240,8 @@ export interface Consumer {
   readonly group: string;
   readonly members: number;
   readonly topics: readonly string[];
-  /** Messages that the group has not consumed yet. */
-  readonly lag: number;
+  /** Messages that the group has not consumed yet. Null if no node reports one of its partitions. */
+  readonly lag: number | null;
 }
 
 export interface Partition {
@@ -264,6 +264,10 @@ export interface TopicView {
 export interface WorkQueue {
   readonly topic: string;
   readonly queue: string;
+  /** A partition of the topic has no leader that responds, so the counts are too low. */
+  readonly isPartial?: boolean;
+  /** It only holds jobs until the first worker arrives, and has no page. */
+  readonly isPlaceholder?: boolean;
   /** Messages that have never been delivered. */
   readonly left: number;
   /** Messages that are being processed or are delayed. */
@@ -514,8 +518,14 @@ export interface Namespace extends Reading {
   readonly instances: readonly Instance[];
   /** Unreadable records, each with its key. */
   readonly damaged: readonly string[];
-  /** In the response to an action: the warnings about its file. */
-  readonly notes?: readonly string[];
+}
+
+/** The response to an action on a namespace. */
+export interface Acted {
+  /** The warnings about its file. */
+  readonly notes: readonly string[];
+  /** Nothing was saved, because the edits would replace these values of the state `seen`. */
+  readonly conflict: (Differences & { readonly seen: string }) | null;
 }
 
 export interface Lease {

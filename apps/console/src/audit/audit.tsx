@@ -6,7 +6,7 @@ import { useDebounced } from "../hooks/use-debounced.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 import { timeOf } from "../keys/tree.ts";
 import { Filter } from "../ui/filter.tsx";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness } from "../ui/notice.tsx";
 import { Empty } from "../ui/empty.tsx";
 import { sentenceOf } from "./sentence.ts";
 
@@ -19,7 +19,8 @@ export function Audit() {
   const [action, setAction] = useState("");
   const query = useDebounced(new URLSearchParams({ user, target, action }).toString());
   const load = useCallback(() => ask<Trail>(`/console/audit?${query}`), [query]);
-  const { value, error } = usePolled(load, POLL_MS);
+  const polled = usePolled(load, POLL_MS);
+const { value } = polled;
   return (
     <>
       <div class="title">
@@ -36,7 +37,7 @@ export function Audit() {
           ))}
         </select>
       </div>
-      <Notice error={error} />
+      <Freshness of={polled} />
       {value?.records.length === 0 ? (
         <Empty
           icon={ScrollText}

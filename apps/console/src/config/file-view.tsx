@@ -5,6 +5,7 @@ import type { NamespaceFile } from "../api/responses.ts";
 import { useResponse } from "../hooks/use-response.ts";
 import { useRetry } from "../hooks/use-retry.ts";
 import { useTask } from "../hooks/use-task.ts";
+import { useUnsaved } from "../hooks/use-unsaved.ts";
 import { firstProblem, Notice } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
 import type { Editor } from "./editor.ts";
@@ -24,6 +25,7 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
     seen,
   );
   const task = useTask();
+  useUnsaved(edited !== null);
   const shown = edited ?? value;
   const host = useRef<HTMLDivElement>(null);
   const [editor, setEditor] = useState<Editor | null>(null);
@@ -120,7 +122,7 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
         >
           Save to draft
         </button>
-        <button type="button" hidden={edited === null} onClick={() => setEdited(null)}>
+        <button type="button" hidden={edited === null} disabled={task.isBusy} onClick={() => setEdited(null)}>
           Undo edits
         </button>
         <button type="button" class="end" title="Ctrl+F" onClick={() => editor?.search()}>

@@ -1,7 +1,7 @@
 import { FileCode, GitCompareArrows, List } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { Namespace } from "../api/responses.ts";
-import { asApiError, urlFor, type ApiError } from "../api/client.ts";
+import { urlFor } from "../api/client.ts";
 import { useLive } from "../hooks/use-live.ts";
 import { countText } from "../ui/count-text.ts";
 import { Freshness, isStale, Notice } from "../ui/notice.tsx";
@@ -10,9 +10,10 @@ import { CompareView } from "./compare-view.tsx";
 import { Draft } from "./draft.tsx";
 import { FileView } from "./file-view.tsx";
 import { Instances } from "./instances.tsx";
-import { act, urlOf, type Run } from "./releases.ts";
+import { urlOf } from "./releases.ts";
 import { Status } from "./status.tsx";
 import { Timeline } from "./timeline.tsx";
+import { useActions } from "./use-actions.tsx";
 import { Values } from "./values.tsx";
 
 const VIEWS = { Settings: Values, File: FileView, Compare: CompareView };
@@ -20,13 +21,24 @@ const ICONS = { Settings: <List />, File: <FileCode />, Compare: <GitCompareArro
 type View = keyof typeof VIEWS;
 
 export function NamespacePage({ name }: { readonly name: string }) {
-  const [reveal, setReveal] = useState(false);
   const [view, setView] = useState<View>("Settings");
-  /** A view stays mounted once it was opened, so that it keeps the user's edits. */
+  /** Masking starts the page anew, so that no part of it keeps a secret. */
+  const [maskings, setMaskings] = useState(0);
+  const onMask = (): void => setMaskings(maskings + 1);
+  return <Page key={maskings} {...{ name, view, onMask }} onView={setView} />;
+}
+
+interface PageProps {
+  readonly name: string;
+  readonly view: View;
+  readonly onView: (view: View) => void;
+  readonly onMask: () => void;
+}
+
+function Page({ name, view, onView, onMask }: PageProps) {
+  const [reveal, setReveal] = useState(false);
+  /** An editor stays mounted once it was opened, so that it keeps the user's edits. */
   const [opened, setOpened] = useState<readonly View[]>([view]);
-  /** The warnings and the error of the last action. */
-  const [notes, setNotes] = useState<readonly string[]>([]);
-  const [error, setError] = useState<ApiError | null>(null);
   const live = useLive<Namespace>(
     urlOf(name, { reveal }),
     ({ namespace }) => urlFor("/v1/watch/", `config/${namespace}`, { recursive: "" }),
@@ -35,16 +47,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
     live.value !== null && isStale(live)
       ? { ...live.value, mayEdit: false, mayPublish: false }
       : live.value;
-  const run: Run = async (action) => {
-    setNotes([]);
-    const failure = await act(name, action).then((done) => {
-      setNotes(done.notes ?? []);
-      return null;
-    }, asApiError);
-    setError(failure);
-    await live.refresh();
-    return failure === null;
-  };
+  const { run, notes, error, question } = useActions(name, reveal, live.refresh);
   return (
     <>
       <p class="path">
@@ -52,7 +55,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
       </p>
       <div class="title">
         <h1>{name}</h1>
-        {shown?.hasSecrets === true ? <Reveal reveal={reveal} onChange={setReveal} /> : null}
+        {shown?.hasSecrets === true ? <Reveal reveal={reveal} onChange={reveal ? onMask : setReveal} /> : null}
       </div>
       <Freshness of={live} />
       <div class="pinned">
@@ -75,8 +78,8 @@ export function NamespacePage({ name }: { readonly name: string }) {
                     type="button"
                     aria-pressed={each === view}
                     onClick={() => {
-                      setView(each);
-                      setOpened([...new Set([...opened, each])]);
+                      onView(each);
+ setOpened([...new Set([...opened.filter((other) => other !== "Compare"), each])]);
                     }}
                   >
                     {ICONS[each]} {each}
@@ -91,6 +94,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
                   Review {countText(shown.changes.length, "change")}
                 </button>
               </div>
+{question}
               {notes.map((note) => (
                 <p key={note} class="banner warning">
                   Warning: {note}.

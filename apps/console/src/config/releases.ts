@@ -1,4 +1,4 @@
-import type { Namespace, Target } from "../api/responses.ts";
+import type { Acted, Namespace, Target } from "../api/responses.ts";
 import { ask, urlFor, type ApiError } from "../api/client.ts";
 
 type Edit =
@@ -8,6 +8,7 @@ type Edit =
 type Action =
   | {
       readonly action: "edit";
+      readonly seen: string;
       readonly edits: readonly Edit[];
       readonly secrets?: readonly string[];
     }
@@ -32,7 +33,7 @@ export interface Proposal {
   readonly rolling?: { readonly healthyMs: number } | undefined;
 }
 
-/** Runs an action and refreshes the namespace. Resolves with whether the action succeeded. */
+/** Runs an action and refreshes the namespace. Resolves with whether the action succeeded, after the user has decided any conflict. */
 export type Run = (action: Action) => Promise<boolean>;
 
 /** What every part of a namespace's page receives. */
@@ -49,8 +50,9 @@ export function urlOf(name: string, parameters: Readonly<Record<string, unknown>
   return urlFor("/console/config/", name, Object.fromEntries(texts));
 }
 
-export function act(name: string, action: Action): Promise<Namespace> {
-  return ask(urlOf(name), { method: "POST", body: JSON.stringify(action) });
+/** `accepted` is the state of a conflict in which the user has chosen their own values. */
+export function act(name: string, action: Action, reveal: boolean, accepted?: string): Promise<Acted> {
+  return ask(urlOf(name, { reveal }), { method: "POST", body: JSON.stringify({ ...action, accepted }) });
 }
 
 const NUMERIC = new Intl.Collator("en", { numeric: true });

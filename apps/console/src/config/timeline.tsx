@@ -32,6 +32,7 @@ export function Timeline(props: PartProps) {
   const isRejected =
     assigned.length > 0 &&
     assigned.every(({ problem, release, due }) => problem !== null && release !== due);
+  const liveChange = history.find((change) => isForAll(change) && change.release === current?.release);
   const liveStyle = isRejected ? "bad" : "live";
   const rolling = current?.rollout?.state === "running" ? current.rollout.release : null;
   const earlier = history.find(({ rollout }) => rollout?.release === chosen)?.rollout;
@@ -45,7 +46,7 @@ export function Timeline(props: PartProps) {
         {shown.map((change) => {
           const { kind, newest } = change;
           const setback = kind === "publish" ? setbacks.get(newest) : undefined;
-          const isLive = kind === "publish" && newest === current?.release;
+          const isLive = change === liveChange;
           const mayAssign = mayPublish && kind === "publish" && !isEverywhere(current, newest);
           const isRollback = setback === undefined && isBack(current, newest);
           const forward =
@@ -150,6 +151,11 @@ function WhatChanged({ namespace, reveal, change, before }: WhatChangedProps) {
 /** Returns the most recently assigned release, which may be a canary release. */
 function latestOf({ rules, release }: Change): number {
   return rules[0]?.release ?? release;
+}
+
+/** Whether the change gave a release to all instances outside a canary. */
+function isForAll({ kind, newest, release }: Change): boolean {
+  return kind === "publish" ? newest === release : kind !== "gray";
 }
 
 function isBack(current: Change | null, release: number): boolean {

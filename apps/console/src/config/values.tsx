@@ -1,15 +1,14 @@
-import { Pencil, Plus, SlidersHorizontal, Trash2 } from "lucide-preact";
+import { Pencil, SlidersHorizontal, Trash2 } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { Namespace, Shown } from "../api/responses.ts";
+import { useUnsaved } from "../hooks/use-unsaved.ts";
 import { Filter } from "../ui/filter.tsx";
-import { focus } from "../ui/focus.ts";
 import { KeyName } from "../ui/key-name.tsx";
 import { usePages } from "../ui/pages.tsx";
-import { withEndingsOf } from "../ui/line-endings.ts";
 import { ShownValue } from "../ui/shown-value.tsx";
-import { textField } from "../ui/text-field.ts";
 import { Folders } from "./folders.tsx";
-import type { PartProps, Run } from "./releases.ts";
+import type { PartProps } from "./releases.ts";
+import { beginEdit, isChanged, NewSetting, SettingEditor, type Edit } from "./setting-forms.tsx";
 import { Empty } from "../ui/empty.tsx";
 
 const PAGE_SIZE = 25;
@@ -42,34 +41,40 @@ function variantsOf({ live, canaries, changes }: Namespace): Variant[] {
   ];
 }
 
-/** Shows the live, canary and draft values of each setting. One can be edited at a time. */
+/** Shows the live, canary and draft values of each setting. */
 export function Values({ namespace, run }: PartProps) {
-  const { mayEdit, mayPublish } = namespace;
-  const [edited, setEdited] = useState<string | null>(null);
+  const { mayEdit, seen } = namespace;
+  /** By key. An edit outlasts its setting, and a turn of the page. */
+  const [edits, setEdits] = useState<ReadonlyMap<string, Edit>>(new Map());
+  useUnsaved([...edits.values()].some(isChanged));
+  const setEdit = (key: string, edit: Edit): void => setEdits((now) => new Map(now).set(key, edit));
+  /** Keeps an edit on which the user has typed since. */
+  const close = (key: string, edit: Edit): void =>
+    setEdits((now) => new Map([...now].filter((each) => each[0] !== key || each[1] !== edit)));
   const [filter, setFilter] = useState("");
   const [folder, setFolder] = useState("");
   const matches = (text: unknown): boolean =>
     typeof text === "string" && text.toLowerCase().includes(filter.toLowerCase());
   const next = new Map(namespace.values.map(({ key, value }) => [key, value]));
-  const found = [...Map.groupBy(variantsOf(namespace), ({ key }) => key)]
+  const byKey = Map.groupBy(variantsOf(namespace), ({ key }) => key);
+  edits.forEach((_, key) => byKey.set(key, []));
+  const found = [...byKey]
     .filter(
       ([key, variants]) =>
-        key === edited || matches(key) || variants.some(({ value }) => matches(value)),
+        edits.has(key) || matches(key) || variants.some(({ value }) => matches(value)),
     )
     .toSorted(([a], [b]) => (a < b ? -1 : 1));
   const rows = found.filter(([key]) => key.startsWith(folder));
   const [shown, pages] = usePages(rows, PAGE_SIZE, "settings", `${folder} ${filter}`);
-  const add = (event: SubmitEvent): void => {
-    event.preventDefault();
-    const form = event.currentTarget as HTMLFormElement;
-    const [key, value] = [textField(form, "key"), textField(form, "value")];
-    void put(run, form, key, value).then((isDone) => {
-      // The user may have started typing the next setting.
-      if (isDone && textField(form, "key") === key && textField(form, "value") === value) {
-        form.reset();
-      }
-    });
-  };
+  const editorOf = (key: string, edit?: Edit) =>
+    edit && (
+      <SettingEditor
+        {...{ namespace, run, edit }}
+        name={key}
+        onEdit={(typed) => setEdit(key, typed)}
+        onClose={() => close(key, edit)}
+      />
+    );
   return (
     <section>
       <Filter label="Filter settings" value={filter} onInput={setFilter} />
@@ -88,16 +93,7 @@ export function Values({ namespace, run }: PartProps) {
             <li key={key}>
               <KeyName name={key} />
               <div class="setting">
-                {key === edited ? (
-                  <Editor
-                    name={key}
-                    value={next.get(key)}
-                    mayMark={mayPublish}
-                    run={run}
-                    // The user may be editing another setting before the response arrives.
-                    onClose={() => setEdited((now) => (now === key ? null : now))}
-                  />
-                ) : (
+                {editorOf(key, edits.get(key)) ?? (
                   variants.map(({ kind, label, value }) => (
                     <div key={label} class="variant">
                       {kind === "live" && variants.length === 1 ? null : (
@@ -108,13 +104,13 @@ export function Values({ namespace, run }: PartProps) {
                   ))
                 )}
               </div>
-              <div class="actions" hidden={!mayEdit || key === edited}>
+              <div class="actions" hidden={!mayEdit || edits.has(key)}>
                 <button
                   type="button"
                   class="icon"
                   title="Edit"
                   aria-label={`Edit ${key}`}
-                  onClick={() => setEdited(key)}
+                  onClick={() => setEdit(key, beginEdit(next.get(key), seen))}
                 >
                   <Pencil />
                 </button>{" "}
@@ -124,7 +120,7 @@ export function Values({ namespace, run }: PartProps) {
                   title="Remove"
                   aria-label={`Remove ${key}`}
                   disabled={!next.has(key)}
-                  onClick={() => void run({ action: "edit", edits: [{ op: "delete", key }] })}
+                  onClick={() => void run({ action: "edit", seen, edits: [{ op: "delete", key }] })}
                 >
                   <Trash2 />
                 </button>
@@ -134,82 +130,8 @@ export function Values({ namespace, run }: PartProps) {
         </ul>
       </div>
       {pages}
-      <form onSubmit={add} class="inline" hidden={!mayEdit}>
-        <label>
-          Key <input name="key" placeholder="db/host" autocapitalize="off" required />
-        </label>
-        <label>
-          Value <input name="value" autocomplete="off" autocapitalize="off" />
-        </label>
-        {mayPublish ? <SecretField /> : null}
-        <button type="submit">
-          <Plus /> Add to draft
-        </button>
-      </form>
+<NewSetting namespace={namespace} run={run} />
     </section>
   );
 }
 
-function SecretField() {
-  return (
-    <label class="check">
-      <input type="checkbox" name="secret" /> Mark secret
-    </label>
-  );
-}
-
-function put(run: Run, form: HTMLFormElement, key: string, value: string): Promise<boolean> {
-  const secrets = textField(form, "secret") === "" ? [] : [key];
-  return run({ action: "edit", edits: [{ op: "put", key, value }], secrets });
-}
-
-interface EditorProps {
-  readonly name: string;
-  /** A value other than a string can only be replaced. */
-  readonly value: Shown | undefined;
-  readonly mayMark: boolean;
-  readonly run: Run;
-  readonly onClose: () => void;
-}
-
-function Editor({ name, value, mayMark, run, onClose }: EditorProps) {
-  const text = typeof value === "string" ? value : "";
-  const save = (event: SubmitEvent): void => {
-    event.preventDefault();
-    const form = event.currentTarget as HTMLFormElement;
-    const typed = withEndingsOf(text, textField(form, "value"));
-    if (typed === value && textField(form, "secret") === "") {
-      onClose();
-      return;
-    }
-    void put(run, form, name, typed).then((isDone) => {
-      if (isDone) {
-        onClose();
-      }
-    });
-  };
-  return (
-    <form onSubmit={save}>
-      <textarea
-        name="value"
-        aria-label={name}
-        placeholder="New value"
-        required={text !== value}
-        spellcheck={false}
-        autocapitalize="off"
-        rows={Math.min(20, text.split("\n").length + 1)}
-        defaultValue={text}
-        ref={focus}
-      />
-      <div class="row">
-        <button type="submit" class="main">
-          Save to draft
-        </button>
-        <button type="button" onClick={onClose}>
-          Cancel
-        </button>
-        {mayMark ? <SecretField /> : null}
-      </div>
-    </form>
-  );
-}

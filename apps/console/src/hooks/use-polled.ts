@@ -7,10 +7,15 @@ export interface Polled<T> {
   readonly value: T | null;
   /** The error of the latest request, if it failed. */
   readonly error: ApiError | null;
+  /** When the value arrived, by `performance.now()`. */
+  readonly atMs: number;
+  /** The request in flight has taken so long that the node may have stopped. */
+  readonly isLate: boolean;
   /** Polls as soon as possible. Resolves when a request that started after this call has completed. */
   readonly refresh: () => Promise<void>;
 }
 
+const LATE_MS = 5000;
 /** An idle page polls less often, especially if a request is slow. */
 const IDLE_PAUSES = 5;
 const IDLE_SHARE = 1 / 500;
@@ -18,7 +23,7 @@ const MOST_IDLE_MS = 30_000;
 
 /** Polls while the page is visible, and immediately when it becomes visible again. `load` must be a stable function. */
 export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: number): Polled<T> {
-  const [state, setState] = useState<Omit<Polled<T>, "refresh">>({ value: null, error: null });
+  const [state, setState] = useState<Omit<Polled<T>, "refresh">>({ value: null, error: null, atMs: 0, isLate: false });
   const waiting = useRef<(() => void)[]>([]);
   const wake = useRef(() => {});
   const refresh = useCallback(
@@ -41,6 +46,7 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
       window.clearTimeout(timer);
       const served = waiting.current.splice(0);
       const startMs = performance.now();
+      timer = window.setTimeout(() => setState((now) => ({ ...now, isLate: true })), LATE_MS);
       let error: ApiError | null = null;
       try {
         last = await load(last);
@@ -48,12 +54,17 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
         error = asApiError(failure);
         last = error.status === 403 ? null : last;
       }
+      window.clearTimeout(timer);
       isAsking = false;
       const endMs = performance.now();
       const workMs = Math.min(MOST_IDLE_MS, (endMs - startMs) / IDLE_SHARE);
       restMs = endMs + Math.max(IDLE_PAUSES * pauseMs, workMs);
       if (!isOver) {
-        setState({ value: last, error });
+        setState((now) =>
+          error === null || error.status === 403
+            ? { value: last, error, atMs: endMs, isLate: false }
+            : { ...now, error, isLate: false },
+        );
         // The node logs denied requests, and permissions rarely change.
         const nextMs = error?.status === 403 ? MOST_IDLE_MS : pauseMs;
         timer =

@@ -5,7 +5,7 @@ import { useDebounced } from "../hooks/use-debounced.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 import { WorkQueues } from "../queue/work-queues.tsx";
 import { Filter } from "../ui/filter.tsx";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness } from "../ui/notice.tsx";
 import { QueuePage } from "./queue-page.tsx";
 import { loadJobs } from "./requests.ts";
 import { Schedules } from "./schedules.tsx";
@@ -23,14 +23,15 @@ function Queues() {
   const [filter, setFilter] = useState("");
   const find = useDebounced(filter);
   const load = useCallback(() => loadJobs<JobsOverview>({ find }), [find]);
-  const { value, error, refresh } = usePolled(load, LIST_MS);
+  const polled = usePolled(load, LIST_MS);
+const { value, refresh } = polled;
   return (
     <>
       <div class="title">
         <h1>Jobs</h1>
         <Filter label="Search topics" value={filter} onInput={setFilter} />
       </div>
-      <Notice error={error} />
+      <Freshness of={polled} />
       {value?.queues.length === 0 ? (
         <Empty
           icon={ListChecks}

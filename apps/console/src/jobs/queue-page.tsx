@@ -8,7 +8,7 @@ import { useTask } from "../hooks/use-task.ts";
 import { Confirmation } from "../ui/confirmation.tsx";
 import { countText, durationText } from "../ui/count-text.ts";
 import { Filter } from "../ui/filter.tsx";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness, Notice } from "../ui/notice.tsx";
 import { JobRow } from "./job-row.tsx";
 import { act, loadJobs } from "./requests.ts";
 import { Schedules } from "./schedules.tsx";
@@ -25,6 +25,8 @@ const STATES = [
   "completed",
   "canceled",
 ] as const;
+/** A queue has these only if it keeps finished jobs. */
+const OPTIONAL: ReadonlySet<JobState> = new Set(["completed", "canceled"]);
 /** What each action on jobs has done. */
 const DONE = {
   run: "Promoted",
@@ -78,7 +80,8 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
     },
     [topic, queue, state, cursor, text],
   );
-  const { value, error, refresh } = usePolled(load, POLL_MS);
+  const polled = usePolled(load, POLL_MS);
+const { value, refresh } = polled;
   const task = useTask();
   const page = value?.page ?? null;
   const isCurrent = value?.state === state && value.cursor === cursor && value.text === text;
@@ -157,7 +160,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
       </div>
       <p class="quiet">{page === null ? "" : settingsText(page)}</p>
       <div class="tabs states">
-        {STATES.filter((each) => each in counts || each === state).map((each) => (
+        {STATES.filter((each) => each in counts || each === state || !OPTIONAL.has(each)).map((each) => (
           <button
             key={each}
             type="button"
@@ -174,7 +177,8 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
           </button>
         ))}
       </div>
-      <Notice error={task.error ?? error ?? denial} />
+      <Freshness of={polled} />
+<Notice error={task.error ?? denial} />
       <section hidden={denial !== null}>
         <div class="row">
           <Filter

@@ -3,6 +3,7 @@ import type { Entry, KeyFacts } from "../api/responses.ts";
 import { ask, urlFor } from "../api/client.ts";
 import { useClock } from "../hooks/use-clock.ts";
 import { usePolled } from "../hooks/use-polled.ts";
+import { isStale as isOld } from "../ui/notice.tsx";
 import { CONFIG_STORE, currentStore, timeOf } from "./tree.ts";
 
 const POLL_MS = 5000;
@@ -15,13 +16,11 @@ export function Facts({ entry, isStale }: { readonly entry: Entry; readonly isSt
     async () =>
       isStale || currentStore() !== CONFIG_STORE
         ? null
-        : {
-            ...(await ask<KeyFacts>(urlFor("/console/keys/", key))),
-            atMs: performance.now(),
-          },
+        : ask<KeyFacts>(urlFor("/console/keys/", key)),
     [key, isStale],
   );
-  const { value: facts } = usePolled(load, POLL_MS);
+  const polled = usePolled(load, POLL_MS);
+  const facts = isOld(polled) ? null : polled.value;
   return (
     <dl class="facts">
       <dt>Written</dt>
@@ -34,7 +33,7 @@ export function Facts({ entry, isStale }: { readonly entry: Entry; readonly isSt
           <dt>Expires</dt>
           <dd>
             {facts?.lease ? (
-              <Countdown endMs={facts.atMs + facts.lease.remainingMs} ttlMs={facts.lease.ttlMs} />
+              <Countdown endMs={polled.atMs + facts.lease.remainingMs} ttlMs={facts.lease.ttlMs} />
             ) : (
               `with lease ${lease}`
             )}

@@ -60,13 +60,15 @@ export function Keys({ name: key }: { readonly name: string }) {
       {isSecret && !reveal ? (
         <p>Drafts and releases can contain secrets, so this value and its history are masked.</p>
       ) : null}
-      {(isSecret && !reveal) || entry === null ? null : (
+      {isSecret && !reveal ? null : (
         <Value
+          name={key}
           entry={entry}
+          isAbsent={isAbsent}
           // The HTTP API cannot keep the lease of a key in a flat store.
-          mayWrite={mayWrite && !(isFlat && entry.lease !== undefined)}
+          mayWrite={mayWrite && !(isFlat && entry?.lease !== undefined)}
           isStale={isStale(live)}
-          onWritten={live.refresh}
+          refresh={live.refresh}
         />
       )}
       {hasList ? (
@@ -76,11 +78,8 @@ export function Keys({ name: key }: { readonly name: string }) {
           onPages={setPages}
         />
       ) : null}
-      {mayWrite && isAbsent ? (
-        <NewKey prefix={segments.slice(0, -1).join("")} name={segments.at(-1) ?? ""} />
-      ) : null}
-      {mayWrite && hasList ? <NewKey prefix={prefix} name="" /> : null}
-      {mayWrite && key === "" ? <Retention /> : null}
+<NewKey prefix={prefix} isOffered={mayWrite && hasList} />
+      {live.value?.mayWrite === true && key === "" ? <Retention /> : null}
       {mayWrite && key !== "" && (isFlat ? entry !== null : !isAbsent) ? (
         <Deletion
           name={key}

@@ -24,7 +24,8 @@ export function Retention() {
     const form = event.currentTarget as HTMLFormElement;
     const limits = FIELDS.map(
       ({ name, unit }) => [name, String(Math.round(Number(textField(form, name)) * unit))] as const,
-    );
+      // Another user may have changed the other limits.
+    ).filter(([name, text]) => text !== String(kept?.[name]));
     run(async () => {
       setKept(await ask<Kept>(urlOf("/v1/history", Object.fromEntries(limits)), { method: "PUT" }));
       setSaved(true);
@@ -34,7 +35,7 @@ export function Retention() {
     <details onToggle={({ currentTarget }) => (currentTarget.open ? load() : setKept(null))}>
       <summary>History retention</summary>
       {kept === null ? null : (
-        <form onSubmit={save} onInput={() => setSaved(false)}>
+        <form key={FIELDS.map(({ name }) => kept[name]).join()} onSubmit={save} onInput={() => setSaved(false)}>
           <p>
             The history starts at revision {kept.oldestRevision}. Lower limits discard older
             versions for all clients.

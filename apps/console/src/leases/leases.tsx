@@ -10,7 +10,7 @@ import { routeOf, timeOf } from "../keys/tree.ts";
 import { Confirmation } from "../ui/confirmation.tsx";
 import { countText, durationText } from "../ui/count-text.ts";
 import { Filter } from "../ui/filter.tsx";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness } from "../ui/notice.tsx";
 import { ShownValue } from "../ui/shown-value.tsx";
 import { Empty } from "../ui/empty.tsx";
 
@@ -26,15 +26,10 @@ interface ListProps {
 export function Leases() {
   const [filter, setFilter] = useState("");
   const find = useDebounced(filter);
-  const load = useCallback(
-    async () => ({
-      ...(await ask<LeaseList>(`/console/leases/?find=${encodeURIComponent(find)}`)),
-      atMs: performance.now(),
-    }),
-    [find],
-  );
-  const { value, error, refresh } = usePolled(load, POLL_MS);
-  const { locks = [], leases = [], instances = [], atMs = 0 } = value ?? {};
+  const load = useCallback(() => ask<LeaseList>(`/console/leases/?find=${encodeURIComponent(find)}`), [find]);
+  const polled = usePolled(load, POLL_MS);
+  const { value, atMs, refresh } = polled;
+  const { locks = [], leases = [], instances = [] } = value ?? {};
   const list = { ageMs: Math.max(0, useClock() - atMs), refresh };
   return (
     <>
@@ -42,12 +37,7 @@ export function Leases() {
         <h1>Locks and leases</h1>
         <Filter label="Filter by name" value={filter} onInput={setFilter} />
       </div>
-      <Notice error={error} />
-      {value !== null && error !== null ? (
-        <p class="banner warning">
-          <strong>Stale.</strong> The locks may have other holders by now.
-        </p>
-      ) : null}
+      <Freshness of={polled} />
       {value !== null && locks.length + leases.length + instances.length === 0 ? (
         <Empty icon={LockOpen} title={value.count === 0 ? "No leases." : "Nothing matches."}>
           Locks, elections and leased keys appear here while clients hold them.
@@ -140,7 +130,7 @@ function LockRows({ lock: { name, queue, length }, ...list }: ListProps & { read
           effect={
             position === 0
               ? "The next waiter acquires the lock immediately. The previous holder may keep working until it notices."
-              : "The waiter leaves the queue."
+              : "The waiter loses its position. If it is still running, it joins the end of the queue."
           }
         >
           <td class="name">{at === 0 ? name : ""}</td>

@@ -4,7 +4,7 @@ import { sizeText } from "../ui/size-text.ts";
 /** A disk with a smaller share of free space is highlighted. */
 const LITTLE_SPACE = 0.1;
 
-export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
+export function NodeTable({ nodes, isStale }: { readonly nodes: readonly NodeRow[]; readonly isStale: boolean }) {
   const hasZones = nodes.some(({ zone }) => zone !== undefined);
   const hasMachines = nodes.some(({ machine }) => machine !== undefined);
   return (
@@ -36,7 +36,7 @@ export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
                 </td>
                 <td>
                   <span class={`dot ${styleOf(node)}`} />
-                  {stateOf(node)}
+                  {isStale ? "unknown" : stateOf(node)}
                   {node.own?.alarms.map((alarm) => (
                     <div key={alarm} class="alarm">
                       {alarm}

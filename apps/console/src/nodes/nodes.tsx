@@ -1,5 +1,5 @@
 import { useCallback, useState } from "preact/hooks";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness, isStale } from "../ui/notice.tsx";
 import { loadCluster } from "../overview/cluster.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
@@ -17,15 +17,16 @@ export function Nodes() {
   const [limit, setLimit] = useState(PAGE_SIZE);
   const find = useDebounced(filter);
   const load = useCallback(() => loadCluster(find, limit), [find, limit]);
-  const { value: cluster, error } = usePolled(load, POLL_MS);
+  const polled = usePolled(load, POLL_MS);
+const cluster = polled.value;
   if (cluster === null) {
-    return <Notice error={error} />;
+    return <Freshness of={polled} />;
   }
   return (
     <>
       <h1>Nodes and groups</h1>
-      <Notice error={error} />
-      <NodeTable nodes={cluster.nodes} />
+      <Freshness of={polled} />
+      <NodeTable nodes={cluster.nodes} isStale={isStale(polled)} />
       {cluster.isAdmin ? (
         <div class="columns">
           <Maintenance nodes={cluster.nodes} />

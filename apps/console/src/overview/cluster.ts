@@ -1,6 +1,9 @@
 import type { Cluster, Domain, Moves, Overview, Risk, SomeGroups } from "../api/responses.ts";
 import { ask } from "../api/client.ts";
 
+/** A replacement copies all data of a node. The node ends an action that makes no progress. */
+const ACTION_MS = 3_600_000;
+
 export function loadOverview(): Promise<Overview> {
   return ask("/console/overview");
 }
@@ -36,7 +39,7 @@ export async function transfer(groupId: number, leaderId: number): Promise<void>
 }
 
 function act(action: object): Promise<Moves> {
-  return ask("/console/cluster", { method: "POST", body: JSON.stringify(action) });
+  return ask("/console/cluster", { method: "POST", body: JSON.stringify(action), timeoutMs: ACTION_MS });
 }
 
 /** Describes the risk of an operation as the end of a sentence. `then` says when the risk applies. */

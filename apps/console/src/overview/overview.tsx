@@ -12,7 +12,7 @@ import type { Load, Overview as OverviewResponse } from "../api/responses.ts";
 import { GroupTable } from "../nodes/group-table.tsx";
 import { NodeTable } from "../nodes/node-table.tsx";
 import { Figure } from "../ui/figure.tsx";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness, isStale } from "../ui/notice.tsx";
 import { format, Plot, type Line } from "../ui/plot.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
 import { assessHealth, failureText, loadOverview } from "./cluster.ts";
@@ -40,12 +40,16 @@ const TIMES: readonly LoadLine[] = [
 ];
 
 export function Overview() {
-  const { value: cluster, error } = usePolled(loadOverview, CLUSTER_MS);
-  const { value: load } = usePolled(loadMore, LOAD_MS);
+  const polled = usePolled(loadOverview, CLUSTER_MS);
+  const loads = usePolled(loadMore, LOAD_MS);
+  const [cluster, load] = [polled.value, loads.value];
   if (cluster === null) {
-    return <Notice error={error} />;
+    return <Freshness of={polled} />;
   }
-  const { level, text } = assessHealth(cluster);
+  const isKnown = !isStale(polled);
+  const { level, text } = isKnown
+    ? assessHealth(cluster)
+    : { level: "bad", text: `The cluster's state is unknown, because node ${cluster.nodeId} does not report it.` };
   return (
     <>
       <h1>Overview</h1>
@@ -54,17 +58,17 @@ export function Overview() {
         {text}
       </p>
       {cluster.failedRollouts.length === 0 ? null : <FailedRollouts {...cluster} />}
-      <Notice error={error} />
-      <Figures cluster={cluster} load={load} />
+      <Freshness of={polled} />
+      <Figures cluster={isKnown ? cluster : null} load={isKnown && !isStale(loads) ? load : null} />
       {load === null ? null : (
         <div class="plots">
           <LoadPlot title="Requests and messages per second" unit="/s" load={load} lines={RATES} />
           <LoadPlot title="Latency in milliseconds" unit="ms" load={load} lines={TIMES} />
         </div>
       )}
-      <NodeTable nodes={cluster.nodes} />
-      {cluster.domains.length === 0 ? null : <Domains {...cluster} />}
-      <Groups overview={cluster} />
+      <NodeTable nodes={cluster.nodes} isStale={!isKnown} />
+      {isKnown && cluster.domains.length > 0 ? <Domains {...cluster} /> : null}
+      {isKnown ? <Groups overview={cluster} /> : null}
     </>
   );
 }
@@ -93,14 +97,13 @@ const LATEST: readonly ValueOf[] = [
   ({ writes }) => writes?.p99Ms ?? null,
 ];
 
-function Figures({
-  cluster: { nodes, groupCount, stopped },
-  load,
-}: {
-  readonly cluster: OverviewResponse;
-  readonly load: Load | null;
-}) {
+/** Null stands for data that is missing or old. */
+function Figures({ cluster, load }: { readonly cluster: OverviewResponse | null; readonly load: Load | null }) {
+  const { nodes = [], groupCount = 0 } = cluster ?? {};
+  const stopped = cluster?.stopped.count ?? 0;
   const up = nodes.filter(({ reason }) => reason === "").length;
+  const share = (count: number, all: number) =>
+    cluster === null ? { value: "–" } : { value: format(count), unit: `of ${format(all)}`, isBad: count < all };
   const [, requests = "–", messages = "–", latency = "–"] = (
     load === null ? [] : columnsOf(load, LATEST)
   )
@@ -111,16 +114,11 @@ function Figures({
       <Figure
         icon={Server}
         label="Nodes up"
-        value={format(up)}
-        unit={`of ${nodes.length}`}
-        isBad={up < nodes.length}
-      />
+{...share(up, nodes.length)} />
       <Figure
         icon={Network}
         label="Groups available"
-        value={format(groupCount - stopped.count)}
-        unit={`of ${format(groupCount)}`}
-        isBad={stopped.count > 0}
+{...share(groupCount - stopped, groupCount)}
       />
       <Figure icon={Activity} label="Requests" value={requests} unit="/s" />
       <Figure icon={Layers} label="Messages" value={messages} unit="/s" />

@@ -1,4 +1,5 @@
 import { useCallback } from "preact/hooks";
+import { isStale } from "../ui/notice.tsx";
 import { Plot } from "../ui/plot.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
 import { loadLag } from "./topics.ts";
@@ -9,7 +10,9 @@ const COLORS = ["#3b82f6", "#f59e0b", "#10b981", "#ef4444", "#a78bfa", "#ec4899"
 /** Plots the last hour's lag of the consumer groups that currently lag most. */
 export function LagPlot({ topic }: { readonly topic: string }) {
   const load = useCallback(() => loadLag(topic), [topic]);
-  const { value: history } = usePolled(load, POLL_MS);
+  const polled = usePolled(load, POLL_MS);
+// The legend would call the last known lag the present one.
+const history = isStale(polled) ? null : polled.value;
   if (history === null || history.consumers.length === 0) {
     return null;
   }

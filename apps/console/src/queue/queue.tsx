@@ -2,7 +2,7 @@ import { Layers } from "lucide-preact";
 import { useCallback, useState } from "preact/hooks";
 import type { Consumer, Topic } from "../api/responses.ts";
 import { Filter } from "../ui/filter.tsx";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness } from "../ui/notice.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
 import { TopicPage } from "./topic-page.tsx";
@@ -23,9 +23,10 @@ function Topics() {
   const [consumers, setConsumers] = useState(PAGE_SIZE);
   const find = useDebounced(filter);
   const load = useCallback(() => loadQueue(find, topics, consumers), [find, topics, consumers]);
-  const { value: queue, error } = usePolled(load, LIST_MS);
+  const polled = usePolled(load, LIST_MS);
+const queue = polled.value;
   if (queue === null) {
-    return <Notice error={error} />;
+    return <Freshness of={polled} />;
   }
   const empty =
     find === "" ? (
@@ -41,7 +42,7 @@ function Topics() {
         <h1>Queue</h1>
         <Filter label="Search topics and consumer groups" value={filter} onInput={setFilter} />
       </div>
-      <Notice error={error} />
+      <Freshness of={polled} />
       {queue.topics.length + queue.consumers.length > 0 ? null : empty}
       {queue.topics.length === 0 ? null : <TopicTable topics={queue.topics} />}
       {queue.hasMoreTopics ? (
@@ -130,8 +131,8 @@ function ConsumerTable({ consumers }: { readonly consumers: readonly Consumer[] 
           {consumers.map(({ group, members, lag, topics }) => (
             <tr key={group}>
               <td>{group}</td>
-              <td class={`number ${members === 0 && lag > 0 ? "alarm" : ""}`}>{members}</td>
-              <td class="number">{lag.toLocaleString("en")}</td>
+              <td class={`number ${members === 0 && lag !== 0 ? "alarm" : ""}`}>{members}</td>
+              <td class="number">{lag?.toLocaleString("en") ?? "unknown"}</td>
               <td>
                 {topics.map((name) => (
                   <div key={name}>

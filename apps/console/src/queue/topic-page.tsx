@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Partition, TopicView } from "../api/responses.ts";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness } from "../ui/notice.tsx";
 import { sizeText } from "../ui/size-text.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 import { LagPlot } from "./lag-plot.tsx";
@@ -19,7 +19,8 @@ export function TopicPage({ topic }: { readonly topic: string }) {
     (last: TopicView | null) => loadTopic(topic, from ?? last?.from ?? null),
     [topic, from],
   );
-  const { value: view, error } = usePolled(load, POLL_MS);
+  const polled = usePolled(load, POLL_MS);
+const view = polled.value;
   useEffect(() => {
     // The topic was created again with fewer partitions.
     if (view !== null && view.from >= view.partitionCount) {
@@ -39,7 +40,7 @@ export function TopicPage({ topic }: { readonly topic: string }) {
         <a href="#/queue">Queue</a>
       </p>
       <h1>{topic}</h1>
-      <Notice error={error} />
+      <Freshness of={polled} />
       {view === null ? null : (
         <>
           {view.cleanup === "delete" ? null : (

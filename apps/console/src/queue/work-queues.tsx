@@ -34,7 +34,7 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
           {queues.map(({ topic, queue, left, open, oldestDueAgeMs: ageMs, ...counts }) => (
             <tr key={`${topic} ${queue}`}>
               <td class="name">
-                {queue.startsWith("(") ? (
+                {counts.isPlaceholder === true ? (
                   queue
                 ) : (
                   <a href={`#/jobs/${topic}/${encodeURIComponent(queue)}`}>{queue}</a>
@@ -46,6 +46,7 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
                     <span class="tag drafted">paused</span>
                   </>
                 ) : null}
+{counts.isPartial === true ? <div class="alarm">The counts lack a partition that is unavailable.</div> : null}
               </td>
               <Count of={left + open} />
               <Count of={counts.delayed} style="extra" />

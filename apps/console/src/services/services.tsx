@@ -4,7 +4,7 @@ import type { Replica, Services as ServiceList, Shard } from "../api/responses.t
 import { usePolled } from "../hooks/use-polled.ts";
 import { countText } from "../ui/count-text.ts";
 import { Empty } from "../ui/empty.tsx";
-import { Notice } from "../ui/notice.tsx";
+import { Freshness } from "../ui/notice.tsx";
 import { usePages } from "../ui/pages.tsx";
 
 const POLL_MS = 4000;
@@ -16,11 +16,12 @@ function load(): Promise<ServiceList> {
 
 /** Shows the replicas of each service's shards. */
 export function Services() {
-  const { value, error } = usePolled(load, POLL_MS);
+  const polled = usePolled(load, POLL_MS);
+const { value } = polled;
   return (
     <>
       <h1>Services</h1>
-      <Notice error={error} />
+      <Freshness of={polled} />
       {value?.services.length === 0 ? (
         <Empty icon={Blocks} title="No services in this cluster.">
           For a service that runs with <code>serve</code>, use <code>dt service status</code>.

@@ -1,6 +1,7 @@
 import type { ApiError } from "../api/client.ts";
-import type { Reading } from "../api/responses.ts";
+import { useClock } from "../hooks/use-clock.ts";
 import type { Polled } from "../hooks/use-polled.ts";
+import { durationText } from "./count-text.ts";
 
 const MISSING_NODES = "The overview shows which nodes are down.";
 /** Hints by error code. The server's message describes the problem. */
@@ -53,23 +54,38 @@ export function Notice({ error }: { readonly error: ApiError | null }) {
 }
 
 /** Whether a page shows data that may be out of date. */
-export function isStale({ value, error }: Polled<Reading>): boolean {
-  return value !== null && (value.isStale || error !== null);
+export function isStale({ value, error, isLate }: Polled<object | null>): boolean {
+  return value !== null && (error !== null || isLate || ("isStale" in value && value.isStale === true));
 }
 
-/** Shows why a page has no data, or stale data. */
-export function Freshness({ of }: { readonly of: Polled<Reading> }) {
+/** Shows why a page has no data, or stale data. Every page that polls has one. */
+export function Freshness({ of }: { readonly of: Polled<object | null> }) {
+  const { value, error, isLate } = of;
   return (
     <>
       {isStale(of) ? (
-        <p class="banner warning" role="status">
-          <strong>Stale.</strong>{" "}
-          {of.error === null ? "There is no quorum" : "The last update failed"}, so these values may
-          be out of date and cannot be changed. <a href="#/">Show the nodes</a>
+        <p class="banner warning stale">
+          <strong role="status">Stale.</strong>{" "}
+          {error === null && !isLate ? (
+            <>
+              There is no quorum, so these values may be out of date and cannot be changed.{" "}
+              <a href="#/">Show the nodes</a>
+            </>
+          ) : (
+            <>
+              {error === null ? "The node is not responding" : "The last update failed"}. This is the state of <Age sinceMs={of.atMs} /> ago.
+            </>
+          )}
         </p>
       ) : null}
-      <Notice error={of.error} />
-      {of.value === null && of.error === null ? <p class="quiet">Loading…</p> : null}
+      <Notice error={error} />
+      {value === null && error === null ? (
+        <p class="quiet">{isLate ? "Still loading. The node may be down, or lack a quorum." : "Loading…"}</p>
+      ) : null}
     </>
   );
+}
+
+function Age({ sinceMs }: { readonly sinceMs: number }) {
+  return <>{durationText(useClock() - sinceMs)}</>;
 }

@@ -1,5 +1,6 @@
 import { Eye, EyeOff } from "lucide-preact";
 import type { Shown } from "../api/responses.ts";
+import { mayDiscard } from "../hooks/use-unsaved.ts";
 import { sizeText } from "./size-text.ts";
 
 /** Shows a value. A description of a value has another style than any text. */
@@ -21,9 +22,10 @@ interface RevealProps {
   readonly onChange: (reveal: boolean) => void;
 }
 
+/** Masking drops the unsaved edits, because they can contain secrets. */
 export function Reveal({ reveal, onChange }: RevealProps) {
   return (
-    <button type="button" onClick={() => onChange(!reveal)}>
+    <button type="button" onClick={() => (!reveal || mayDiscard()) && onChange(!reveal)}>
       {reveal ? <EyeOff /> : <Eye />}
       {reveal ? "Mask secrets" : "Reveal secrets"}
     </button>

@@ -75,6 +75,7 @@ export function partitionsOf(
     const [wanted, worked] = [new Set(groupIds), new Set(workedGroupIds)];
     const replicas: PartitionsReply["replicas"] = [];
     const workQueues: PartitionsReply["workQueues"] = [];
+    const ledGroupIds: number[] = [];
     for (const group of raft.groups()) {
       const { groupId, nodeId, stateMachine } = group;
       if (!(stateMachine instanceof PartitionState)) {
@@ -85,12 +86,13 @@ export function partitionsOf(
         replicas.push({ groupId, startOffset, nextOffset, bytes });
       }
       if (worked.has(groupId) && group.leader()?.nodeId === nodeId) {
+        ledGroupIds.push(groupId);
         const queues = describeQueues(stateMachine, group.timeMs());
         workQueues.push(...queues.map((queue) => ({ ...queue, groupId })));
         // A description visits every open job.
         await pace(queues.reduce((jobs, { open }) => jobs + open, 0));
       }
     }
-    return { replicas, workQueues };
+    return { replicas, workQueues, ledGroupIds };
   };
 }

@@ -192,12 +192,16 @@ export class Releases {
 
   /**
    * Adds edits to the draft. Safe to call while other clients edit it. An edit replaces everything at and
-   * below its key.
+   * below its key. With `seen`, it rejects with DT_KV_RELEASE_CONFLICT if the draft or the releases have changed since that was read.
    */
-  async edit(edits: readonly DraftEdit[], author: string): Promise<void> {
+  async edit(edits: readonly DraftEdit[], author: string, seen?: ReleaseState): Promise<void> {
     checkNote({ author });
     const timeMs = Date.now();
     const added = edits.map((edit) => toEntry(edit, author, timeMs));
+    if (seen !== undefined) {
+      const value = toRecord({ draft: withEntry(seen.draft, added).map(toEntryJson) });
+      return this.#commit(seen, ["current", "draft"], [{ op: "put", key: this.#keys.draft, value }]);
+    }
     for (;;) {
       const node = await this.#kv.get(this.#keys.draft);
       const held = node === null ? [] : this.#readDraft(node);

@@ -102,7 +102,8 @@ export class Admission {
     if (!isAdmin) {
       const { acl, caller } = await this.admitStale(request);
       if ((acl.guard.grantsOf(caller.identity) ?? []).length === 0) {
-        await this.admitAdmin(request);
+        const message = `${nameOf(caller.identity)} has no permissions yet, and any one would show the cluster's status`;
+        throw new HttpError("DT_HTTP_DENIED", message);
       }
     }
     return { isAdmin };

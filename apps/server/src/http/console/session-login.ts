@@ -42,9 +42,14 @@ export class SessionLogin implements Login {
     this.#sessions.endAll();
   }
 
-  /** Throws DT_HTTP_TOKEN for a write without the session's CSRF token. */
+  /** Throws DT_HTTP_TOKEN for a write without the session's CSRF token, and DT_HTTP_LOGIN for a page of another session. */
   #find(request: IncomingMessage): Session | null {
     const session = this.#sessions.find(request);
+    const { [TOKEN_HEADER]: token = "" } = request.headers;
+    // The tabs of a browser share the cookie, so it may belong to a later login than the page.
+    if (token !== "" && token !== session?.token) {
+      throw new HttpError("DT_HTTP_LOGIN", "the session of this page has ended");
+    }
     const isRead = request.method === "GET" || request.method === "HEAD";
     if (session !== null && !isRead && request.headers[TOKEN_HEADER] !== session.token) {
       throw new HttpError("DT_HTTP_TOKEN", "the session token is missing: reload the page");
@@ -65,7 +70,7 @@ export class SessionLogin implements Login {
   }
 
   async #show(request: IncomingMessage): Promise<HttpResponse> {
-    const session = this.#find(request);
+    const session = this.#sessions.find(request);
     const identity = session?.identity ?? (await this.#identifyAnew(request));
     return jsonResponse(200, this.#describe(identity, session?.token ?? ""));
   }
@@ -73,6 +78,7 @@ export class SessionLogin implements Login {
   /** Starts a session for the password or token in `Authorization`. */
   async #begin(request: IncomingMessage): Promise<HttpResponse> {
     const session = this.#sessions.begin(await this.#identifyAnew(request));
+    this.#endCurrent(request);
     const { identity, token } = session;
     return jsonResponse(200, this.#describe(identity, token), cookie(request, session.id));
   }
@@ -81,12 +87,17 @@ export class SessionLogin implements Login {
     return { user: identity.name, token, ...(!this.#isAdmin(identity) && { isRestricted: true }) };
   }
 
+  /** Ends the browser's session, whichever tab began it. It needs no token, because other origins cannot send a DELETE. */
   #end(request: IncomingMessage): HttpResponse {
-    const session = this.#find(request);
+    this.#endCurrent(request);
+    return jsonResponse(200, {}, cookie(request, "", "; Max-Age=0"));
+  }
+
+  #endCurrent(request: IncomingMessage): void {
+    const session = this.#sessions.find(request);
     if (session !== null) {
       this.#sessions.end(session);
     }
-    return jsonResponse(200, {}, cookie(request, "", "; Max-Age=0"));
   }
 }
 

@@ -10,20 +10,36 @@ export function secretsOf({ policy, relatedSecrets = [] }: ReleaseState): readon
   return [...policy.secrets, ...relatedSecrets];
 }
 
+const ITEM = /(?:^|\/)@\d+(?:\/|$)|\[\d+\]/u;
 const foldedSecrets = new WeakMap<readonly string[], ReadonlySet<string>>();
 
 /**
  * Whether a key is one of `secrets` or below one of them, in any spelling that Spring binds to the same property:
- * `api/secret-key` matches `api.secretKey` and `API_SECRETKEY`.
+ * `api/secret-key` matches `api.secretKey` and `API_SECRETKEY`. A mark in one item of a list applies to all its items, because an
+ * insertion moves their values.
  */
 export function isSecret(key: string, secrets: readonly string[]): boolean {
   if (secrets.length === 0) {
     return false;
   }
-  const folded = foldedSecrets.get(secrets) ?? new Set(secrets.map((each) => fold(each).join("")));
+  const folded = foldedSecrets.get(secrets) ?? new Set(secrets.flatMap(foldMark));
   foldedSecrets.set(secrets, folded);
-  let path = "";
-  return fold(key).some((name) => folded.has((path += name)));
+  const isMarked = (names: readonly string[]): boolean => {
+    let path = "";
+    return names.some((name) => folded.has((path += name)));
+  };
+  const names = fold(key);
+  return isMarked(names) || isMarked(names.map(withoutIndex));
+}
+
+function foldMark(mark: string): string[] {
+  const names = fold(mark);
+  return [names, ...(ITEM.test(mark) ? [names.map(withoutIndex)] : [])].map((each) => each.join(""));
+}
+
+/** `fold` removes every other `@`. */
+function withoutIndex(name: string): string {
+  return /^\d+$/u.test(name) ? "@" : name;
 }
 
 /** Returns the names in a key's path, without case and punctuation. In a variable's name, `_` separates them. */

@@ -32,10 +32,13 @@ export const FILE_REQUEST = z.union([
   z.strictObject({ download: z.enum(RELEASE_FORMATS) }),
 ]);
 
+/** `seen` is the state that the edits started from, and `accepted` that of a conflict which the user has decided. */
+const SAVE = { seen, accepted: seen.optional() };
+
 /** Replaces the draft with a file. */
 const FILE_ACTION = z.strictObject({
   action: z.literal("file"),
-  seen,
+  ...SAVE,
   name: text,
   base64: text,
   keySeparator: text.min(1).optional(),
@@ -47,6 +50,7 @@ export type FileAction = z.infer<typeof FILE_ACTION>;
 export const CONFIG_ACTION = z.discriminatedUnion("action", [
   z.strictObject({
     action: z.literal("edit"),
+    ...SAVE,
     edits: z.array(
       z.discriminatedUnion("op", [
         z.strictObject({ op: z.literal("put"), key: text, value: text }),
@@ -70,3 +74,4 @@ export const CONFIG_ACTION = z.discriminatedUnion("action", [
   PROPOSAL.required({ release: true }).extend({ action: z.literal("assign"), comment }),
 ]);
 export type ConfigAction = z.infer<typeof CONFIG_ACTION>;
+export type SaveAction = Extract<ConfigAction, { action: "edit" | "file" }>;

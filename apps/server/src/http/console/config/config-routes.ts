@@ -1,5 +1,6 @@
 import type { NodeClient } from "@dt/cluster/internal";
 import type {
+  Acted,
   Difference,
   Namespace,
   NamespaceFile,
@@ -32,6 +33,7 @@ import {
   PROPOSAL,
   type ConfigAction,
   type Proposal,
+  type SaveAction,
 } from "./config-action.ts";
 import {
   isRead,
@@ -43,6 +45,7 @@ import {
   viewNamespaces,
 } from "./namespace-views.ts";
 import { NamespaceFiles } from "./namespace-files.ts";
+import { saveDraft } from "./save-draft.ts";
 import { ShownStates } from "./shown-states.ts";
 import { showChanges, withLines } from "./shown-values.ts";
 import { readEach, TreeReader } from "./tree-reader.ts";
@@ -169,36 +172,55 @@ export class ConfigRoutes {
     } else {
       checkUse(user, "write", releases);
     }
-    // The response shows the whole namespace.
+    // A conflict shows values.
     checkUse(user, "read", releases);
     const author = caller.identity.name === "" ? "console" : caller.identity.name;
-    let notes: readonly string[] = [];
-    if (action.action === "file") {
-      const file = await this.#files.editsFor(await this.#recall(releases, action.seen), action);
-      await (file.edits.length === 0 ? null : releases.edit(file.edits, author));
-      notes = file.notes;
-    } else {
-      await this.#apply(releases, action, author);
+    if (action.action === "edit" || action.action === "file") {
+      const reveal = new Parameters(query.parameters).flag("reveal");
+      if (reveal) {
+        await this.#reveals.record(query, caller, releases.namespace);
+      }
+      return jsonResponse(200, await this.#save(releases, action, author, reveal));
     }
-    const view = await viewNamespace(releases, await this.#read(releases), user, false);
-    return jsonResponse(200, { ...view, notes, isStale: false } satisfies Namespace);
+    await this.#apply(releases, action, author);
+    return jsonResponse(200, { notes: [], conflict: null } satisfies Acted);
+  }
+
+  async #save(
+    releases: Releases,
+    action: SaveAction,
+    author: string,
+    reveal: boolean,
+  ): Promise<Acted> {
+    const now = await this.#read(releases);
+    const known = (name: string): ReleaseState | null =>
+      name === nameOf(now) ? now : (this.#states.get(releases.namespace, name) ?? null);
+    // After a restart, the node has forgotten the state. The user then confirms every difference.
+    const accepted = known(action.accepted ?? action.seen);
+    const base = known(action.seen) ?? accepted ?? now;
+    if (action.action === "edit" && action.secrets.length > 0) {
+      // This comes first, so that no other page shows the value in between.
+      await releases.setPolicy(now, { secrets: [...now.policy.secrets, ...action.secrets] });
+    }
+    const { edits, notes } =
+      action.action === "file"
+        ? await this.#files.editsFor(base, action)
+        : { edits: action.edits, notes: [] };
+    const conflict = await saveDraft(releases, { edits, author, base, accepted });
+    if (conflict === null) {
+      return { notes, conflict };
+    }
+    const { state, changes } = conflict;
+    this.#states.add(releases.namespace, state);
+    const differences = await withLines(showChanges(changes, reveal ? [] : secretsOf(state)));
+    return { notes, conflict: { seen: nameOf(state), differences } };
   }
 
   async #apply(
     releases: Releases,
-    action: Exclude<ConfigAction, { action: "file" }>,
+    action: Exclude<ConfigAction, SaveAction>,
     author: string,
   ): Promise<void> {
-    if (action.action === "edit") {
-      if (action.secrets.length > 0) {
-        // This comes first, so that no other page shows the value in between.
-        const state = await releases.state();
-        const secrets = [...state.policy.secrets, ...action.secrets];
-        await releases.setPolicy(state, { secrets });
-      }
-      await releases.edit(action.edits, author);
-      return;
-    }
     if (action.action === "stop") {
       return stopRollout(releases, action.release, author);
     }

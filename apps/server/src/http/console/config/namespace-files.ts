@@ -13,6 +13,7 @@ import { writeRelease, type ReleaseFormat } from "../../config/release-formats.t
 import { HttpError } from "../../http-error.ts";
 import type { FileAction } from "./config-action.ts";
 import { FileThread } from "./file-thread.ts";
+import { editsOf } from "./save-draft.ts";
 
 /** Converts between the draft of a namespace and a file. */
 export class NamespaceFiles {
@@ -59,15 +60,7 @@ export class NamespaceFiles {
       ({ before, after }) =>
         isImport || !(before instanceof Buffer && after instanceof Buffer && before.equals(after)),
     );
-    const deletes = changes
-      .filter(({ after }) => after === undefined)
-      .map(({ key }): DraftEdit => ({ op: "delete", key }));
-    const puts = changes.flatMap(({ key, after }): DraftEdit[] =>
-      after === undefined
-        ? []
-        : [after === null ? { op: "mkdir", key } : { op: "put", key, value: after }],
-    );
-    return { edits: [...deletes, ...puts], notes: [...read.notes, ...kept] };
+    return { edits: editsOf(changes), notes: [...read.notes, ...kept] };
   }
 }
 

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { is, OptionChecker } from "@dt/codec/internal";
 import { MqError, type MqConnection } from "@dt/mq";
+import { PLACEHOLDER_QUEUE } from "@dt/mq/internal";
 import { failureOf } from "../../error-response.ts";
 import { HostGuard } from "../../host-guard.ts";
 import { HttpError } from "../../http-error.ts";
@@ -87,7 +88,7 @@ function accessOf(mq: MqConnection, readOnly: boolean): JobAccess {
     },
     async workQueues(topics) {
       const describe = async (topic: string) =>
-        (await mq.describeQueues(topic)).map((queue) => ({ ...queue, topic }));
+        (await mq.describeQueues(topic)).map((queue) => ({ ...queue, topic, isPlaceholder: queue.queue === PLACEHOLDER_QUEUE }));
       return (await Promise.all(topics.map((topic) => describe(topic).catch(noneIfAbsent)))).flat();
     },
   };

@@ -52,17 +52,17 @@ export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
     group,
     members: members.length + (classic?.members.length ?? 0),
     topics: [...new Set(partitions.map(({ topic }) => topic))].toSorted(),
-    lag: partitions.reduce((sum, { groupId, offset }) => {
+    lag: partitions.reduce<number | null>((sum, { groupId, offset }) => {
       const summary = summaries.get(groupId);
-      return summary === undefined ? sum : sum + lagOf(offset, summary);
+      return summary === undefined || sum === null ? null : sum + lagOf(offset, summary);
     }, 0),
   }));
 }
 
-/** Returns the `limit` consumer groups with the largest lag, sorted by name so that rows do not move. */
+/** Returns the `limit` consumer groups with an unknown or the largest lag, sorted by name so that rows do not move. */
 export function furthestBehind(consumers: readonly Consumer[], limit: number): Consumer[] {
   return consumers
-    .toSorted((a, b) => b.lag - a.lag || (a.group < b.group ? -1 : 1))
+    .toSorted((a, b) => (b.lag ?? Infinity) - (a.lag ?? Infinity) || (a.group < b.group ? -1 : 1))
     .slice(0, limit)
     .toSorted((a, b) => (a.group < b.group ? -1 : 1));
 }
