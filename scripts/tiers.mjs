@@ -166,7 +166,7 @@ export const TIERS = {
  * The listed ones get their own process, because they change or observe its timers, warnings, memory or other global state.
  */
 export const SHARED_EXCEPT = {
-  unit: [],
+  unit: ["packages/cluster/src/audit/report-filters"],
   integration: [
     "packages/cluster/test/start-node",
     "packages/codec/test/property/garbage",

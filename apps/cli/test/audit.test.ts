@@ -31,8 +31,9 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
   ["mq queue set", "orders mail --concurrency 2", /^queue orders mail .*"concurrency":2/u],
   ["mq queue pause", "orders mail", /^queue orders mail \{"isPaused":true\}$/u],
   ["mq queue resume", "orders mail", /^queue orders mail \{"isPaused":false\}$/u],
-  ["mq job remove", "orders --at 0/1 --queue mail", /^delete-jobs orders removed the job/u],
-  ["mq job abort", "orders c --queue mail", /^delete-jobs orders aborted a job of mail$/u],
+  ["mq job remove", "orders --at 0/1 --queue mail", /^delete-jobs orders removed the job at 0\/1/u],
+  ["mq job run", "orders a --queue mail", /^retry-jobs orders promoted the job at 0\/0 of mail$/u],
+  ["mq job abort", "orders c --queue mail", /^delete-jobs orders canceled the job .* of mail$/u],
   ["mq queue drain", "orders mail", /^delete-jobs orders drained the .* jobs of mail$/u],
   ["mq queue delete", "orders mail --yes", /^delete-jobs orders deleted the queue mail$/u],
   ["mq schedule set", "orders daily x --cron @daily", /^schedule orders set daily$/u],
@@ -56,10 +57,11 @@ const BEFORE: Readonly<Record<string, readonly string[]>> = {
   "mq group delete": ["mq seek readers orders --to earliest"],
 };
 
-/** These need more nodes or logins. The server's tests cover their actions `members`, `groups` and `permissions`. */
+/** These need more nodes, logins or failed jobs. The server's tests cover their actions. */
 const AUDITED_ELSEWHERE = [
   "cluster add, cluster remove, cluster change, cluster replace, cluster take-over, cluster recover, cluster balance",
   "cluster add-group, cluster remove-group, cluster set-replicas, cluster set-leader-zones, auth enable, auth disable",
+  "cluster transfer, mq job retry, mq dead-letters retry",
 ];
 
 const EXEMPT: Readonly<Record<string, string>> = {
@@ -73,10 +75,10 @@ const EXEMPT: Readonly<Record<string, string>> = {
     "snapshot verify, snapshot save, snapshot restore, auth secret, auth token, completion, sim",
   "is the traffic of applications; writes below config/ are recorded":
     "kv put, kv del, kv cas, kv keep, kv rollback, kv txn, kv lock, kv elect, kv import, mq produce, mq consume, mq work, " +
-    "mq seek, mq job add, mq job run, mq job retry, mq dead-letters retry, service call, rpc replay, bench",
+    "mq seek, mq job add, service call, rpc replay, bench",
   "reaches no instance before a publish": "config draft",
   "is maintenance that the cluster also does automatically":
-    "mq topic compact, cluster snapshot, cluster transfer, cluster renew-witnesses",
+    "mq topic compact, cluster snapshot, cluster renew-witnesses",
 };
 
 const cwd = scratchDirectory(afterAll);

@@ -2,6 +2,7 @@ import { ClusterAdmin, CONFIG_GROUP_ID, startNode } from "@dt/cluster";
 import { readAudit, recordReveal } from "@dt/cluster/internal";
 import { KvClient, Releases } from "@dt/kv";
 import { recordPolls } from "@dt/kv/internal";
+import { MqConnection } from "@dt/mq/internal";
 import { TopicAdmin } from "@dt/mq/broker";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
@@ -105,7 +106,7 @@ test("the HTTP and Kafka ports record their own client, and only a node may name
   await treeOf(forged).delete("config/shop/current");
   const lines = (await linesOf(root)).filter((line) => !/permissions|groups/u.test(line));
   expect(lines).toContainEqual(expect.stringMatching(/topic orders ok .*"partitions":1/u));
-  expect([...new Set(lines.map((line) => line.replace(/ \{.*/u, "")))]).toEqual([
+  expect(lines.map((line) => line.replace(/ \{.*/u, ""))).toEqual([
     "scram:alice promote shop ok",
     "scram:alice topic orders ok",
     "scram:alice trim orders ok partition 0 before offset 0",
@@ -181,6 +182,41 @@ test("a change of the members is recorded, and the records survive the leader", 
   const lines = await linesOf(raft);
   expect(lines).toContain("anonymous: publish web ok release 1");
   expect(lines).toContain(`anonymous: members  ok voters ${voters}`);
+});
+
+test("each action has one record that names its object, however many nodes and partitions it reaches", async () => {
+  const nodes = await startNodes(3);
+  await using raft = new RaftClient({
+    endpoints: nodes.map(({ port }) => `127.0.0.1:${port}`).join(),
+    timeoutMs: TIMEOUT_MS,
+  });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  const { groups: [groupId = 0] } = await topics.create({ name: "mail", partitions: 6 });
+  const queue = new MqConnection(raft).topic("mail").queue("send");
+  const expected = ["topic mail"];
+  const expectRecord = async (line: string): Promise<void> => {
+    expected.push(line);
+    // The first topic also creates the coordinators of consumer groups.
+    const lines = async (): Promise<string[]> =>
+      (await linesOf(raft))
+        .filter((each) => !each.includes('"consumers"'))
+        .map((each) => each.replaceAll(/anonymous: | ok| \{"partitions.*/gu, ""));
+    await expect.poll(lines).toEqual(expected);
+  };
+  for (let click = 0; click < 12; click++) {
+    await queue.pause();
+    await expectRecord('queue mail send {"isPaused":true}');
+  }
+  for (const id of ["a", "b"]) {
+    await queue.cancel(id);
+    await expectRecord(`delete-jobs mail canceled the job "${id}" of send`);
+  }
+  const { leaderId } = await new RaftAdmin(raft, groupId).status();
+  const next = (leaderId % 3) + 1;
+  await new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS }).transfer(groupId, next);
+  await expectRecord(`transfer group ${groupId} from node ${leaderId} to node ${next}`);
+  await topics.delete("mail");
+  await expectRecord("delete-topic mail");
 });
 
 test("a reader cannot push other records out of the trail", async () => {

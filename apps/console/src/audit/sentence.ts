@@ -20,6 +20,7 @@ const VERBS: Readonly<Record<string, string>> = {
   groups: "Changed the raft group",
   members: "Changed the cluster's nodes",
   drain: "Changed the drain of",
+  transfer: "Transferred the leadership of",
   "take-over": "Forced a takeover on",
   recover: "Recovered the cluster",
   backup: "Saved a backup from",
@@ -27,6 +28,8 @@ const VERBS: Readonly<Record<string, string>> = {
   queue: "Configured a queue of",
   schedule: "Changed a schedule of",
   "delete-jobs": "Deleted jobs in",
+  "retry-jobs": "Retried jobs in",
+  revoke: "Revoked the lease of",
   "delete-offsets": "Deleted the offsets of",
 };
 

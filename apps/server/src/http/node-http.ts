@@ -114,7 +114,7 @@ export class NodeHttp {
     this.#cluster = cluster;
     this.#stores = stores;
     this.#tree?.open(acl, stores);
-    this.#admission.open(acl);
+    this.#admission.open(acl, cluster);
   }
 
   /** Applies the reloaded files of `security`. */

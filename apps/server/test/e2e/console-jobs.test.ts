@@ -151,9 +151,13 @@ test(
     await page.getByText("No topic with a work queue matches.").waitFor();
 
     await page.getByRole("link", { name: "Audit" }).click();
-    await page.getByText(/^Removed the dead job at offset \d in mail-dead\./u).waitFor();
-    // The retries have no record.
-    expect(await page.getByText("dead job").count()).toBe(1);
+    for (const record of [
+      /^Removed the dead job at 0\/\d in mail-dead\./u,
+      /^Retried .*dead job.* in mail-dead\./u,
+      /^Promoted the job at \d\/\d+ of mail\/er in mail\./u,
+    ]) {
+      await page.getByText(record).first().waitFor();
+    }
   },
 );
 

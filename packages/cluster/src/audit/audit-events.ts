@@ -108,12 +108,27 @@ function assignmentEvent(target: string, change: Readonly<Record<string, unknown
   return { action, target, detail: parts.join("; "), fields };
 }
 
+/** Whether a write is a step of a topic's creation or deletion, other than the one that takes effect. `held` is the value before it. */
+function isTopicStep({ key, value }: ObservedWrite, held: Buffer | undefined): boolean {
+  const [before, after] = [parse(held), parse(value)];
+  if (key.startsWith(`${TOPICS}/`)) {
+    return held === undefined
+      ? after["state"] === "creating"
+      : before["state"] === "removing" && (value === undefined || after["state"] === "removing");
+  }
+  const isPartition = key.startsWith(`${GROUPS}/`) && "topic" in { ...before, ...after };
+  return isPartition && !(before["state"] === "wanted" && after["state"] === "wanted");
+}
+
 /** The events of one request to the cluster metadata. The groups of a topic count as part of it. */
-export function metadataEvents(writes: readonly ObservedWrite[]): AuditEvent[] {
+export function metadataEvents(
+  writes: readonly ObservedWrite[],
+  heldAt: (key: string) => Buffer | undefined,
+): AuditEvent[] {
   const events: AuditEvent[] = [];
   const groupIds: string[] = [];
   const groupDetails = new Set<string>();
-  for (const { key, kind, value } of writes) {
+  for (const { key, kind, value } of writes.filter((each) => !isTopicStep(each, heldAt(each.key)))) {
     const [root = "", name = ""] = key.split(/\/(.*)/su);
     if (root === TOPICS) {
       const { groups, ...entry } = parse(value);

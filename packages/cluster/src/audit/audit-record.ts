@@ -23,14 +23,17 @@ export const AUDIT_ACTIONS = [
   "groups",
   "members",
   "drain",
+  "transfer",
   "take-over",
   "recover",
   "backup",
   "trim",
   "queue",
   "delete-jobs",
+  "retry-jobs",
   "schedule",
   "delete-offsets",
+  "revoke",
 ] as const;
 
 /** What a request changes. It never contains a value of a user's key. */

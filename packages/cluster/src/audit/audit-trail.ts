@@ -7,8 +7,8 @@
 //   component `audit`.
 // - Drafts and keys outside `config/` are not recorded. Reads are not recorded either: `reveal` covers the console and
 //   the secrets that `dt config` prints, but any client with read permission can read a secret. Within ten minutes, a user
-//   gets one such record for each of up to 100 namespaces.
-// - Trims, drains, backups and changes to queues and schedules are recorded afterwards; see audited-commands.ts.
+//   gets one such record for each of up to 100 namespaces, and one that counts the rest.
+// - Trims, drains, transfers, backups and changes to jobs, queues and schedules are recorded afterwards; see audited-commands.ts.
 // - The expiry of a leased key and an administrator's direct changes to the trail leave no record.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { ByteWriter } from "@dt/codec";
@@ -20,6 +20,7 @@ import {
   type OnOutcome,
   DIRECTORY_KINDS,
   EntryKind,
+  valueAt,
   valuesIn,
 } from "@dt/kv/internal";
 import { type Logger, type Proposal, RaftError, type RaftGroup } from "@dt/raft";
@@ -29,6 +30,7 @@ import type { LeaderTasks } from "../node/leader-tasks.ts";
 import { onBehalfOf } from "../node/node-client.ts";
 import { metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
 import { AUDIT, type AuditEvent, auditKey, type AuditRecord } from "./audit-record.ts";
+import { omissionOf } from "./report-filters.ts";
 
 const MAX_RECORDS = 100_000;
 /** One transaction stores the records of a request. */
@@ -75,6 +77,8 @@ export class AuditTrail {
   readonly #outsideCalls = AsyncLocalStorage.snapshot();
   /** The targets of each user's notes in this period. */
   readonly #noted = new Map<string, Set<string>>();
+  /** By user, the notes beyond the limit. */
+  readonly #unnoted = new Map<string, { readonly first: Report; count: number }>();
   #sequence = 0;
 
   /** Must be called before the commands of the trees are added. */
@@ -83,6 +87,8 @@ export class AuditTrail {
     parts.leaderTasks.add(async (term) => {
       do {
         this.#noted.clear();
+        this.#unnoted.forEach(({ first, count }) => this.add(omissionOf(first, count), this.#logFailure));
+        this.#unnoted.clear();
         this.trim();
       } while (await term.sleep(Math.min(TRIM_MS, parts.retentionMs)));
     });
@@ -94,7 +100,8 @@ export class AuditTrail {
       },
     });
     observeWrites(parts.stateMachine.tree, observer(RELEASES_PREFIX, releaseEvents));
-    observeWrites(parts.stateMachine.directory, observer("", metadataEvents));
+    const heldAt = (key: string): Buffer | undefined => valueAt(parts.stateMachine.directory, key)?.copyValue();
+    observeWrites(parts.stateMachine.directory, observer("", (writes) => metadataEvents(writes, heldAt)));
   }
 
   /** Stores the records of a change that is proposed next. Returns an error if the change must not be proposed without them. */
@@ -151,15 +158,18 @@ export class AuditTrail {
     const caller = callerOf(peer, this.#parts.isMember);
     const { user } = caller;
     const target = event.target.slice(0, MAX_TEXT_LENGTH);
+    const report = { ...caller, ...event, outcome: "ok" } as const;
     const noted = this.#noted.get(user) ?? new Set();
     if (noted.has(target) || noted.size >= MAX_NOTES) {
+      if (!noted.has(target)) {
+        this.#unnoted.getOrInsert(user, { first: report, count: 0 }).count++;
+      }
       proposal.succeed();
       return;
     }
     this.#noted.set(user, noted.add(target));
     this.add(
-      { ...caller, ...event, outcome: "ok" },
-      {
+report,      {
         succeed: () => proposal.succeed(),
         fail: (error) => {
           noted.delete(target);
@@ -202,7 +212,7 @@ export class AuditTrail {
     }
   }
 
-  readonly #logFailure: Proposal<KvResult> = {
+  readonly #logFailure: Pick<Proposal<void>, "fail"> & { succeed(): void } = {
     succeed() {},
     fail: (err) => this.#parts.logger.debug({ err }, "cannot update the audit trail"),
   };

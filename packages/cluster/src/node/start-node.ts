@@ -327,6 +327,7 @@ class NodeHost {
       client,
       denials,
       audited: new AuditedCommands(
+        raft.nodeId,
         client,
         security.isMember ?? (() => true),
         loggerFor("audit"),
@@ -417,7 +418,7 @@ class NodeHost {
       abandoned,
       logger,
     });
-    auditNodeCommands(node.audited, commands, nodeId);
+    auditNodeCommands(node.audited, raft);
     const recovery = {
       ...node,
       configGroup: group,

@@ -1,11 +1,11 @@
-// The queue's commands that the audit trail records. A record names queues, groups and schedules, and never a message or a job's id.
+// The queue's commands that the audit trail records. A record names queues, jobs, groups and schedules, and never a message's value.
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import type { AuditEvent } from "@dt/cluster/internal";
 import { isRecord, tryParseJson } from "@dt/codec/internal";
 import type { CommandTable } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
-import { readQueueRequest } from "../command/queue.ts";
+import { readQueueRequest, type JobName, type QueueRequest } from "../command/queue.ts";
 import { readJobRequest, readLetters } from "../command/work.ts";
 import type { LocalTopics } from "./local-topics.ts";
 
@@ -15,63 +15,94 @@ const MAX_JSON_BYTES = 2 << 20;
 
 type Change = Omit<AuditEvent, "target">;
 
-function deletion(detail: string, operation: string = detail): Change {
-  return { action: "delete-jobs", detail, fields: { operation } };
+function deletion(detail: string): Change {
+  return { action: "delete-jobs", detail, fields: { operation: detail } };
 }
 
-/** Equal on all partitions of a topic except for a trim, so that a node records an action on a queue once. */
+function retry(detail: string): Change {
+  return { ...deletion(detail), action: "retry-jobs" };
+}
+
+/** Names a job by its id, or by its position as `dt mq job --at` takes it. */
+function jobText(job: JobName, partition: number): string {
+  return "id" in job
+    ? `the job ${JSON.stringify(Buffer.from(job.id, "base64").toString())}`
+    : `the job at ${partition}/${job.offset}`;
+}
+
+/** Returns null for an empty request, which only checks the permission. */
+function lettersText(body: Buffer, partition: number): string | null {
+  const offsets = readLetters(body, 0, body.length) ?? [];
+  const [first, last] = [offsets[0], offsets.at(-1)].map((offset) => `${partition}/${offset}`);
+  if (offsets.length <= 1) {
+    return offsets.length === 0 ? null : `the dead job at ${first}`;
+  }
+  return `${offsets.length} dead jobs from ${first} to ${last}`;
+}
+
+function queueChange(request: QueueRequest | null, partition: number): Change | null {
+  switch (request?.op) {
+    case "configure": {
+      const { partition: _, partitions: __, ...settings } = request.settings;
+      const isRead = Object.keys(settings).length === 0;
+      const [name, json] = [request.queue, JSON.stringify(settings)];
+      const fields = { name, notes: [json] };
+      return isRead ? null : { action: "queue", detail: `${name} ${json}`, fields };
+    }
+    case "cancel":
+    case "cancelAhead":
+      return deletion(`canceled ${jobText(request, partition)} of ${request.queue}`);
+    case "remove":
+      return deletion(`removed ${jobText(request, partition)} of ${request.queue}`);
+    case "runNow": {
+      const verb = request.isRetry === true ? "retried" : "promoted";
+      return retry(`${verb} ${jobText(request, partition)} of ${request.queue}`);
+    }
+    case "drain":
+      // Only the first page has no end.
+      return request.endOffset === null
+        ? deletion(`drained the ${request.states.join(", ")} jobs of ${request.queue}`)
+        : null;
+    default:
+      return null;
+  }
+}
+
+/** An action on a whole queue has the same text on all partitions, so that it gets one record. */
 export function auditPartition(
   { audited }: OpenNode,
   table: CommandTable,
   topics: LocalTopics,
 ): void {
-  const add = (command: number, describe: (body: Buffer, groupId: number) => Change | null): void =>
+  const add = (command: number, describe: (body: Buffer, partition: number) => Change | null): void =>
     audited.add(table, command, ({ groupId }, body) => {
-      const found = describe(body, groupId);
-      return found === null ? null : { ...found, target: topics.nameOf(groupId) };
+      const target = topics.nameOf(groupId);
+      const found = describe(body, topics.find(target)?.groupIds.indexOf(groupId) ?? -1);
+      return found === null ? null : { ...found, target };
     });
-  add(MqCommand.trim, (body, groupId) => {
-    const partition = topics.find(topics.nameOf(groupId))?.groupIds.indexOf(groupId);
-    return body.length === OFFSET_BYTES
+  add(MqCommand.trim, (body, partition) =>
+    body.length === OFFSET_BYTES
       ? {
           action: "trim",
           detail: `partition ${partition} before offset ${decodeOffset(body, 0, body.length)}`,
         }
-      : null;
-  });
-  add(MqCommand.deleteQueue, (body) => deletion(`deleted the queue ${body.toString()}`));
-  add(MqCommand.cancelJob, (body) =>
-    deletion(`canceled a job of ${readJobRequest(body, 0, body.length)?.queue}`),
+      : null,
   );
-  add(MqCommand.removeLetters, (body) => {
-    const offsets = readLetters(body, 0, body.length) ?? [];
-    const which = offsets.length === 1 ? `the dead job at offset ${offsets[0]}` : "dead jobs";
-    return offsets.length === 0 ? null : deletion(`removed ${which}`);
+  add(MqCommand.deleteQueue, (body) => deletion(`deleted the queue ${body.toString()}`));
+  add(MqCommand.cancelJob, (body, partition) => {
+    const job = readJobRequest(body, 0, body.length);
+    return job && deletion(`removed ${jobText({ id: job.id.toString("base64") }, partition)} of ${job.queue}`);
+  });
+  add(MqCommand.removeLetters, (body, partition) => {
+    const letters = lettersText(body, partition);
+    return letters === null ? null : deletion(`removed ${letters}`);
+  });
+  add(MqCommand.markRetried, (body, partition) => {
+    const letters = lettersText(body, partition);
+    return letters === null ? null : retry(`retried ${letters}`);
   });
   for (const command of [MqCommand.changeJobs, MqCommand.manageQueue]) {
-    add(command, (body) => {
-      const request = readQueueRequest(command, body);
-      if (request?.op === "configure") {
-        const { partition: _, partitions: __, ...settings } = request.settings;
-        const isRead = Object.keys(settings).length === 0;
-        const [name, json] = [request.queue, JSON.stringify(settings)];
-        const fields = { name, notes: [json] };
-        return isRead ? null : { action: "queue", detail: `${name} ${json}`, fields };
-      }
-      if (request?.op === "cancel") {
-        const job = `job of ${request.queue}`;
-        return deletion(`aborted a ${job}`, `canceled a running ${job}`);
-      }
-      if (request?.op === "cancelAhead") {
-        return deletion(`canceled a job of ${request.queue}`);
-      }
-      if (request?.op === "drain") {
-        return deletion(`drained the ${request.states.join(", ")} jobs of ${request.queue}`);
-      }
-      return request?.op === "remove"
-        ? deletion(`removed the job at offset ${request.offset} of ${request.queue}`)
-        : null;
-    });
+    add(command, (body, partition) => queueChange(readQueueRequest(command, body), partition));
   }
 }
 

@@ -1,18 +1,27 @@
 import type { IncomingMessage } from "node:http";
-import { CONFIG_GROUP_ID, type Permission } from "@dt/cluster";
-import { nameOf, TOPIC_SPACE, type FreshAcl, type Caller } from "@dt/cluster/internal";
+import { CONFIG_GROUP_ID, type OpenNode, type Permission } from "@dt/cluster";
+import { nameOf, TOPIC_SPACE, type AuditEvent, type FreshAcl, type Caller } from "@dt/cluster/internal";
 import type { AuthIdentity } from "@dt/rpc";
 import { HttpError } from "../http-error.ts";
 import type { Login } from "./session-login.ts";
+
+type AuditedNode = Pick<OpenNode, "audited">;
 
 /** An authenticated caller and the ACL that applies to it. The methods filter what a page shows, and log no denials. */
 export class Admitted {
   readonly caller: Caller;
   readonly acl: FreshAcl;
+  readonly #node: AuditedNode;
 
-  constructor(caller: Caller, acl: FreshAcl) {
+  constructor(caller: Caller, acl: FreshAcl, node: AuditedNode) {
+    this.#node = node;
     this.caller = caller;
     this.acl = acl;
+  }
+
+  /** Adds an action to the audit trail, if the commands that it consists of leave no record. */
+  record(event: AuditEvent): void {
+    this.#node.audited.record(this.caller, event);
   }
 
   may(
@@ -55,15 +64,15 @@ export class Admission {
   readonly #login: Login;
   readonly #isAdmin: (identity: AuthIdentity) => boolean;
   /** Null until the node has loaded the ACL. */
-  #acl: FreshAcl | null = null;
+  #opened: { readonly acl: FreshAcl; readonly node: AuditedNode } | null = null;
 
   constructor(login: Login, isAdmin: (identity: AuthIdentity) => boolean) {
     this.#login = login;
     this.#isAdmin = isAdmin;
   }
 
-  open(acl: FreshAcl): void {
-    this.#acl = acl;
+  open(acl: FreshAcl, node: AuditedNode): void {
+    this.#opened = { acl, node };
   }
 
   /** Every earlier revocation applies to the result. */
@@ -76,14 +85,14 @@ export class Admission {
   /** Uses the node's last known permissions, and so needs no quorum. */
   async admitStale(request: IncomingMessage): Promise<Admitted> {
     const identity = await this.#login.identify(request);
-    const acl = this.#acl;
-    if (acl === null) {
+    if (this.#opened === null) {
       throw new HttpError("DT_HTTP_STARTING", "the node is starting", { "Retry-After": "1" });
     }
+    const { acl, node } = this.#opened;
     const { remoteAddress, remotePort } = request.socket;
     const caller = { identity, address: `${remoteAddress}:${remotePort}` };
     await acl.catchUp(caller);
-    return new Admitted(caller, acl);
+    return new Admitted(caller, acl, node);
   }
 
   /** Throws DT_HTTP_DENIED. */

@@ -54,7 +54,7 @@ export async function revokeLease(
   return jsonResponse(200, { lease: String(id), revision });
 }
 
-function leaseIn({ rest, parameters }: Query): bigint {
+export function leaseIn({ rest, parameters }: Query): bigint {
   new Parameters(parameters).finish();
   if (!/^\d{1,20}$/u.test(rest)) {
     throw new HttpError("DT_HTTP_REQUEST", "the path must end with a lease id");

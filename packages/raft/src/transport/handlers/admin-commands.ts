@@ -21,10 +21,13 @@ export type MemberChangeHook = (
   next: MemberSet,
 ) => (work: Promise<unknown>) => void;
 
+export type TransferHook = (request: IncomingRequest, groupId: number, leaderId: number) => void;
+
 /** Adds the admin command to a group's command table. */
 export function addAdminCommands(
   table: CommandTable,
   group: RaftGroup<never>,
+  onTransferred: TransferHook,
   onChange?: MemberChangeHook,
 ): void {
   table.on(ADMIN_COMMAND, (request, body, start, end) => {
@@ -48,7 +51,12 @@ export function addAdminCommands(
     }
     follow?.(work);
     work.then(
-      (reply) => request.reply(encodeAdminReply, reply),
+      (reply) => {
+        if (asked.transfer !== undefined) {
+          onTransferred(request, group.groupId, reply.leaderId);
+        }
+        request.reply(encodeAdminReply, reply);
+      },
       (error: unknown) => fail(request, error),
     );
   });

@@ -4,7 +4,7 @@ import type { KvClient } from "@dt/kv";
 import { Parameters } from "../../parameters.ts";
 import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
-import { revokeLease } from "../../tree/lease-routes.ts";
+import { leaseIn, revokeLease } from "../../tree/lease-routes.ts";
 import { withHeader } from "../../tree/response-header.ts";
 import type { Admission, Admitted } from "../admission.ts";
 import { excerptOf } from "./shown-values.ts";
@@ -23,8 +23,12 @@ export function leaseRoutes(client: NodeClient, admission: Admission): [string, 
   const route: Route = {
     GET: async (query) => showLeases(query, await admission.admit(query.request), client.tree),
     DELETE: async (query) => {
-      const { acl, caller } = await admission.admit(query.request);
-      return withHeader(query, (own) => revokeLease(client.tree, query, own, acl, caller));
+      const user = await admission.admit(query.request);
+      const { acl, caller } = user;
+      const [lease] = await client.tree.leases.list([leaseIn(query)]);
+      const response = await withHeader(query, (own) => revokeLease(client.tree, query, own, acl, caller));
+      user.record({ action: "revoke", target: lease?.keys[0] ?? "no key", detail: `lease ${query.rest}` });
+      return response;
     },
   };
   return [["/console/leases/", route]];

@@ -228,14 +228,14 @@ const ACTION = z.strictObject({
   count: z.int().min(1),
 });
 
-async function act(query: Query, { raft }: NodeClient, user: Admitted): Promise<HttpResponse> {
+async function act(query: Query, client: NodeClient, user: Admitted): Promise<HttpResponse> {
   const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the request body is too large");
   const body = await readBody(query, MAX_ACTION_BYTES, tooLarge);
   const { partition, offset, count } = parseBody(ACTION, body);
   const topic = takeKey(query);
   // The dead-letter topic records the retries.
   checkTopic(user, "write", topic);
-  const mq = new MqClient(raft);
+  const mq = new MqClient(client.onBehalfOf(user.caller).raft);
   const letters = await readMessages(
     mq,
     topic,
@@ -247,7 +247,7 @@ async function act(query: Query, { raft }: NodeClient, user: Admitted): Promise<
   for (const origin of letters.flatMap((letter) => originOf(letter) ?? [])) {
     checkTopic(user, "write", origin);
   }
-  const sent = await sendBack(mq, topic, partition, letters);
+  const sent = await sendBack(mq, topic, partition, letters, user);
   return jsonResponse(200, { sent });
 }
 
