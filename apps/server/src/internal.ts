@@ -3,6 +3,7 @@ export { findFreePort } from "./local-cluster/free-port.ts";
 export { initialHeapFlag } from "./process/node-flags.ts";
 export type { StoreInfo } from "./gen/stores.ts";
 export { asStore } from "./stores/flat-store.ts";
+export { pastEvents, type PastEvent } from "./stores/past-events.ts";
 export { describeUnknownStore, findStore, type Store, type StoreWatch } from "./stores/store.ts";
 export { VARIABLE_PREFIX } from "./http/config/flat-formats.ts";
 export {

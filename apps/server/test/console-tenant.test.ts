@@ -376,10 +376,15 @@ test("a lock shows its holder and its waiters in order, apart from instance reco
   await open("/locks");
   await shows(".locks td:nth-child(2)", ["holder first", "waiter 1 second", "waiter 2 third"]);
   await page.getByRole("row", { name: "shop/jobs 1" }).waitFor();
+  await page.getByLabel("Filter by name").fill("THIRD");
+  await page.getByRole("row", { name: "shop/jobs 1" }).waitFor({ state: "detached" });
   await button(`Revoke lock ${name}`).click();
   await page.getByLabel("Name of the lock").fill(name);
   await button("Revoke").click();
   await shows(".locks td:nth-child(2)", ["holder second", "waiter 1 third"]);
+  await expect
+    .poll(() => readAudit(raft, { action: "revoke", user: "bob", limit: 9 }))
+    .toMatchObject([{ target: expect.stringContaining(name) }]);
   for (const lock of locks.slice(1)) {
     await (await lock).release();
   }
@@ -580,12 +585,10 @@ test("the file view edits, imports and downloads the draft, and keeps masked sec
   await button("File").click();
   const editor = page.getByLabel("Settings file");
   await editor.getByText("pool: 1").waitFor();
-  // With `fill`, Chromium itself tries to add inline styles, which the policy reports.
   const retype = async (typed: string): Promise<void> => {
     await page.locator(".editor[aria-busy=false]").waitFor();
     await editor.press("ControlOrMeta+a");
-    await editor.press("Backspace");
-    await page.keyboard.insertText(typed);
+    await (typed === "" ? editor.press("Backspace") : page.keyboard.insertText(typed));
   };
   const text = (await editor.locator(".cm-line").allTextContents()).join("\n");
   await button("Search").click();
@@ -743,6 +746,36 @@ test("a stopped rollout restores the previous release, and its release is not of
   await button("Release").click();
   await shows(".waves li", ["50 % Wave 1: running", "100 % Wave 2: pending"]);
   expect((await releases.state()).current?.rollout).toMatchObject({ release: 2, ...rolling });
+});
+
+test("the rollback to the previous live release is offered beside the live one", async () => {
+  await publish("shop/far", { a: "1" });
+  for (let canary = 1; canary < 9; canary++) {
+    await publish("shop/far", { a: `c${canary}` }, { only: { percent: canary } });
+  }
+  const releases = await publish("shop/far", { a: "2" });
+  await open("/config/shop/far");
+  await page.locator(".time-line .live").getByRole("button", { name: "Roll back to 1" }).click();
+  await button("Roll back").click();
+  await expect.poll(async () => (await releases.state()).current?.release).toBe(1);
+});
+
+test("a deleted key has a history, from which a text is edited and a binary value restored", async () => {
+  const [key, bytes] = ["teams/shop/gone", Buffer.from([0xff, 0])];
+  await kv.put(key, "text");
+  await kv.put(key, bytes);
+  await kv.delete(key);
+  await open(`/keys/${key}`);
+  await page.getByText("This key does not exist.").waitFor();
+  await page.getByText("History").click();
+  await button("Restore this version").click();
+  await page.getByText("2 bytes of binary data.").waitFor();
+  expect(await kv.get(key)).toMatchObject({ value: bytes });
+  await button("Edit this version").click();
+  await button("Save").click();
+  await expect.poll(() => kv.get(key)).toMatchObject({ value: Buffer.from("text") });
+  expect((await call("browse?key=teams/foreign/job&past")).status).toBe(403);
+  expect((await call("browse?key=config/shop/db/draft&past")).body).not.toContain("hunter");
 });
 
 test("a reader of one namespace sees no actions", async () => {

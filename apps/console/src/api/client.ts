@@ -8,6 +8,7 @@ export class ApiError extends Error {
   override readonly name = "ApiError";
   readonly code: string;
   readonly status: number;
+  readonly timeMs: number = Date.now();
 
   constructor(status: number, code: string, message: string) {
     super(message);
@@ -50,7 +51,7 @@ let token = "";
 export interface Request {
   readonly method?: "GET" | "PUT" | "POST" | "DELETE";
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
+  readonly body?: BodyInit;
   readonly timeoutMs?: number;
 }
 

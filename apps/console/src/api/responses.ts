@@ -242,6 +242,8 @@ export interface Consumer {
   readonly topics: readonly string[];
   /** Messages that the group has not consumed yet. Null if no node reports one of its partitions. */
   readonly lag: number | null;
+  /** Where the group continues in the partitions with the largest lag. */
+  readonly behind: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[];
 }
 
 export interface Partition {
@@ -372,6 +374,8 @@ export interface Message {
   readonly headers: readonly (readonly [string, string | null])[];
   /** The source topic of a dead letter. Null for other messages. */
   readonly origin: string | null;
+  /** A text is too long to be shown in a list. */
+  readonly isCut: boolean;
 }
 
 export interface Messages extends Partition {

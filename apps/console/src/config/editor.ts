@@ -52,6 +52,18 @@ const THEME = EditorView.theme({
   ".cm-lintRange-error": { backgroundColor: "#ef444422" },
 });
 
+/** Chromium would copy the color of replaced text into a style attribute, which the content security policy forbids. */
+const REPLACEMENT = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    const { readOnly, selection } = view.state;
+    if (inputType !== "insertText" || data === null || selection.main.empty || readOnly) {
+      return false;
+    }
+    view.dispatch(view.state.replaceSelection(data), { userEvent: "input.type", scrollIntoView: true });
+    return true;
+  },
+});
+
 export interface Shown {
   readonly text: string;
   readonly format: string;
@@ -89,7 +101,7 @@ export class Editor {
       [lintGutter(), lineNumbers(), foldGutter(), highlightActiveLineGutter()],
       [history(), bracketMatching(), highlightSpecialChars(), highlightSelectionMatches()],
       [THEME, syntaxHighlighting(COLORS), format === "json" ? json() : yaml()],
-      search({ top: true }),
+      [search({ top: true }), REPLACEMENT],
       keymap.of([...defaultKeymap, ...historyKeymap, ...searchKeymap]),
       EditorState.readOnly.of(isReadOnly),
       EditorView.contentAttributes.of({ "aria-label": "Settings file", tabindex: "0" }),

@@ -19,6 +19,11 @@ export function Timeline(props: PartProps) {
   const [chosen, setChosen] = useState(0);
   // The user may have chosen another release before the response arrives.
   const close = (): void => setChosen((now) => (now === chosen ? 0 : now));
+  const cancel = (
+    <button type="button" onClick={close}>
+      Cancel
+    </button>
+  );
   // The waves of a rolling release have one entry, which is its latest step.
   const steps = history.filter(
     (change, at) =>
@@ -34,6 +39,11 @@ export function Timeline(props: PartProps) {
     assigned.every(({ problem, release, due }) => problem !== null && release !== due);
   const liveChange = history.find((change) => isForAll(change) && change.release === current?.release);
   const liveStyle = isRejected ? "bad" : "live";
+  const previous = history.find(
+    (change) => isForAll(change) && change.release > 0 && change.release < (current?.release ?? 0) && !setbacks.has(change.release),
+  )?.release;
+  /** The previous live release, unless its own entry is on this page. */
+  const distant = shown.some(({ kind, newest }) => kind === "publish" && newest === previous) ? undefined : previous;
   const rolling = current?.rollout?.state === "running" ? current.rollout.release : null;
   const earlier = history.find(({ rollout }) => rollout?.release === chosen)?.rollout;
   if (history.length === 0) {
@@ -80,7 +90,17 @@ export function Timeline(props: PartProps) {
                     {newest === rolling ? "Skip remaining waves" : action}
                   </button>
                 ) : null}
+                {isLive && mayPublish && distant !== undefined ? (
+                  <button type="button" onClick={() => setChosen(distant)}>
+                    <Undo2 /> Roll back to {distant}
+                  </button>
+                ) : null}
               </div>
+              {isLive && chosen === distant ? (
+                <Rollout {...props} release={chosen} label="Roll back" onDone={close}>
+                  {cancel}
+                </Rollout>
+              ) : null}
               {kind === "publish" && newest === chosen ? (
                 <>
                   {setback === undefined ? null : (
@@ -96,9 +116,7 @@ export function Timeline(props: PartProps) {
                     label={isRollback ? "Roll back" : "Release"}
                     onDone={close}
                   >
-                    <button type="button" onClick={close}>
-                      Cancel
-                    </button>
+{cancel}
                   </Rollout>
                 </>
               ) : (

@@ -14,11 +14,9 @@ export function useTask(): Task {
   const [isBusy, setBusy] = useState(false);
   const run = (work: () => Promise<void>): void => {
     setBusy(true);
+    setError(null);
     work()
-      .then(
-        () => setError(null),
-        (failure: unknown) => setError(asApiError(failure)),
-      )
+      .catch((failure: unknown) => setError(asApiError(failure)))
       .finally(() => setBusy(false));
   };
   return { error, isBusy, run };

@@ -4,13 +4,14 @@ import type { Entry } from "../api/responses.ts";
 import { Notice } from "../ui/notice.tsx";
 import { useTask } from "../hooks/use-task.ts";
 import { Comparison } from "./comparison.tsx";
-import { readKeyAt, timeOf } from "./tree.ts";
+import { readKeyAt, readLastVersion, timeOf } from "./tree.ts";
 
 interface HistoryProps {
-  /** The current version. */
-  readonly entry: Entry;
-  /** Called to start an edit from an earlier value. Null if the key is read-only. */
-  readonly onTake: ((value: string) => void) | null;
+  readonly name: string;
+  /** The current version. Null if the key does not exist. */
+  readonly entry: Entry | null;
+  /** Starts an edit from an earlier text, or restores a binary value. Null if the key is read-only. */
+  readonly onTake: ((version: Entry) => Promise<void>) | null;
   readonly isStale: boolean;
 }
 
@@ -18,24 +19,29 @@ interface HistoryProps {
 const PAGE_SIZE = 5;
 
 /** Shows a key's earlier values, as far back as the servers retain them. */
-export function History({ entry, onTake, isStale }: HistoryProps) {
+export function History({ name, entry, onTake, isStale }: HistoryProps) {
   /** Newest first. Empty until the user opens the history. */
   const [versions, setVersions] = useState<readonly Entry[]>([]);
   /** Why there are no older versions. */
   const [end, setEnd] = useState("");
   const { error, isBusy, run } = useTask();
-  const add = (known: readonly Entry[]): void =>
+  const add = (shown: readonly Entry[]): void =>
     run(async () => {
-      const found = await versionsBefore(known.at(-1) ?? entry, isStale);
-      setVersions([...known, ...found.entries]);
+      const last = shown.at(-1) ?? entry ?? (await readLastVersion(name));
+      if (last === null) {
+        setEnd("No earlier value can be shown.");
+        return;
+      }
+      const found = await versionsBefore(last, isStale);
+      setVersions([...shown.slice(0, -1), last, ...found.entries]);
       setEnd(found.end);
     });
-  const isOld = versions[0] !== undefined && versions[0].modRevision < entry.modRevision;
+  const isOld = versions[0] !== undefined && versions[0].modRevision < (entry?.modRevision ?? 0);
   return (
-    <details onToggle={() => (versions.length === 0 ? add([entry]) : undefined)}>
+    <details onToggle={() => (versions.length === 0 ? add([]) : undefined)}>
       <summary>History</summary>
       {isOld ? (
-        <button type="button" disabled={isBusy} onClick={() => add([entry])}>
+        <button type="button" disabled={isBusy} onClick={() => add([])}>
           Show newer versions
         </button>
       ) : null}
@@ -48,10 +54,9 @@ export function History({ entry, onTake, isStale }: HistoryProps) {
                 {version.version === 1 ? ", created" : ""}
               </span>
               {onTake === null ||
-              version.modRevision === entry.modRevision ||
-              version.value === undefined ? null : (
-                <button type="button" onClick={() => onTake(version.value ?? "")}>
-                  Edit this version
+              version.modRevision === entry?.modRevision ? null : (
+                <button type="button" disabled={isBusy} onClick={() => run(() => onTake(version))}>
+{version.value === undefined ? "Restore this version" : "Edit this version"}
                 </button>
               )}
             </p>

@@ -6,9 +6,7 @@ import { Conflict } from "../ui/conflict.tsx";
 import { withEndingsOf, withLineFeeds } from "../ui/line-endings.ts";
 import { Notice } from "../ui/notice.tsx";
 import { Comparison } from "./comparison.tsx";
-import { writeKey } from "./tree.ts";
-
-type Content = Pick<Entry, "value" | "valueBase64">;
+import { writeKey, type Content } from "./tree.ts";
 
 /** The unsaved text of a key. */
 export interface KeyDraft {
@@ -37,7 +35,7 @@ export function KeyEditor({ name, entry, mayWrite, draft, onDraft, refresh }: Ed
   useUnsaved(isChanged);
   const save = (): void =>
     run(async () => {
-      await writeKey(entry ?? { key: name, modRevision: 0 }, text).finally(refresh);
+      await writeKey(entry ?? { key: name, modRevision: 0 }, { value: text }).finally(refresh);
       // Keep anything typed in the meantime.
       onDraft((now) => (now === null || now.text === text ? null : { ...now, base: { value: text } }));
     });

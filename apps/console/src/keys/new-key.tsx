@@ -18,7 +18,7 @@ export function NewKey({ prefix, isOffered }: NewKeyProps) {
   const create = (event: SubmitEvent): void => {
     event.preventDefault();
     run(async () => {
-      await writeKey({ key: prefix + name, modRevision: 0 }, value);
+      await writeKey({ key: prefix + name, modRevision: 0 }, { value });
       setValue("");
       location.hash = routeOf(prefix + name);
     });

@@ -1,5 +1,7 @@
 import { ApiError, ask, urlFor } from "../api/client.ts";
-import type { Entry } from "../api/responses.ts";
+import type { Entry, KeyView } from "../api/responses.ts";
+
+export type Content = Pick<Entry, "value" | "valueBase64">;
 
 export const CONFIG_STORE = "config";
 
@@ -25,19 +27,25 @@ export function readKeyAt(key: string, revision: number, isStale: boolean): Prom
   );
 }
 
+/** Reads the last value of a deleted key. Null if none is retained. */
+export async function readLastVersion(key: string): Promise<Entry | null> {
+  return (await ask<Pick<KeyView, "entry">>(keyUrl("/console/browse", key, { past: "" }))).entry;
+}
+
 /** Writes a key only if it was last modified at `modRevision`, which is 0 for a new key. The key keeps its lease. */
 export async function writeKey(
   { key, modRevision, lease }: Pick<Entry, "key" | "modRevision" | "lease">,
-  value: string,
+  content: Content,
 ): Promise<void> {
   if (lease === undefined) {
     const url = keyUrl("/v1/kv/", key, { ifRevision: String(modRevision) });
-    await ask(url, { method: "PUT", body: value });
+    const body = content.value ?? Uint8Array.from(atob(content.valueBase64 ?? ""), (byte) => byte.charCodeAt(0));
+    await ask(url, { method: "PUT", body });
     return;
   }
   const body = JSON.stringify({
     compare: [{ key, modRevision }],
-    success: [{ op: "put", key, value, lease }],
+    success: [{ op: "put", key, value: content.value, valueBase64: content.valueBase64, lease }],
   });
   const result = await ask<{ readonly isSuccess: boolean }>(urlOf("/v1/txn"), {
     method: "POST",

@@ -5,7 +5,7 @@ import { mayDiscard } from "../hooks/use-unsaved.ts";
 import { History } from "./history.tsx";
 import { KeyEditor, type KeyDraft } from "./key-editor.tsx";
 import { Facts } from "./key-facts.tsx";
-import { keyUrl } from "./tree.ts";
+import { keyUrl, writeKey } from "./tree.ts";
 
 interface ValueProps {
   readonly name: string;
@@ -26,6 +26,13 @@ export function Value({ name, entry, isAbsent, mayWrite, isStale, refresh }: Val
   const [draft, setDraft] = useState<KeyDraft | null>(null);
   const isEditable =
     entry === null ? isAbsent && mayWrite : (entry.value?.length ?? Infinity) <= MOST_SHOWN;
+  const take = async (version: Entry): Promise<void> => {
+    if (version.value === undefined) {
+      await writeKey(entry ?? { key: name, modRevision: 0 }, version).finally(refresh);
+    } else if (mayDiscard()) {
+      setDraft({ text: version.value, base: entry });
+    }
+  };
   return (
     <>
       <section hidden={entry === null && !isEditable && draft === null}>
@@ -35,11 +42,10 @@ export function Value({ name, entry, isAbsent, mayWrite, isStale, refresh }: Val
           <KeyEditor {...{ name, entry, mayWrite, draft, refresh }} onDraft={setDraft} />
         ) : null}
       </section>
-      {entry === null ? null : (
+      {entry === null && !isAbsent ? null : (
         <History
-          entry={entry}
-          isStale={isStale}
-          onTake={mayWrite ? (text) => mayDiscard() && setDraft({ text, base: entry }) : null}
+          {...{ name, entry, isStale }}
+          onTake={mayWrite ? take : null}
         />
       )}
     </>

@@ -35,7 +35,7 @@ export function Leases() {
     <>
       <div class="title">
         <h1>Locks and leases</h1>
-        <Filter label="Filter by name" value={filter} onInput={setFilter} />
+        <Filter label="Filter by name or holder" value={filter} onInput={setFilter} />
       </div>
       <Freshness of={polled} />
       {value !== null && locks.length + leases.length + instances.length === 0 ? (

@@ -11,14 +11,31 @@ const STEPS = {
   remove: "Remove permanently",
 } as const;
 type Step = keyof typeof STEPS;
+const DONE: Readonly<Record<Step, string>> = {
+  drain: "is drained",
+  lead: "can lead again",
+  replace: "was replaced. Stop its process",
+  remove: "was removed. Stop its process",
+};
+
+interface MaintenanceProps {
+  readonly nodes: readonly ManagedNode[];
+  readonly refresh: () => Promise<void>;
+}
 
 /** Guides the user through maintenance on a node. Each operation explains its effect first. */
-export function Maintenance({ nodes }: { readonly nodes: readonly ManagedNode[] }) {
+export function Maintenance({ nodes, refresh }: MaintenanceProps) {
   const [nodeId, setNodeId] = useState(0);
   const [step, setStep] = useState<Step>("drain");
   const node = nodes.find((each) => each.nodeId === nodeId);
+  const [outcome, setOutcome] = useState("");
+  const perform = async (work: Promise<void>): Promise<void> => {
+    setOutcome("");
+    await work.finally(refresh);
+    setOutcome(`Node ${nodeId} ${DONE[step]}.`);
+  };
   return (
-    <section>
+    <section onChange={() => setOutcome("")}>
       <h2>Maintenance</h2>
       <p>Choose a node to see how the action affects fault tolerance, before you confirm it.</p>
       <p class="row">
@@ -49,12 +66,19 @@ export function Maintenance({ nodes }: { readonly nodes: readonly ManagedNode[] 
           ))}
         </select>
       </p>
-      {node === undefined ? null : <StepForm key={`${nodeId} ${step}`} node={node} step={step} />}
+      <p role="status">{outcome}</p>
+      {node === undefined ? null : <StepForm {...{ node, step, perform }} />}
     </section>
   );
 }
 
-function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: Step }) {
+interface StepFormProps {
+  readonly node: ManagedNode;
+  readonly step: Step;
+  readonly perform: (work: Promise<void>) => Promise<void>;
+}
+
+function StepForm({ node, step, perform }: StepFormProps) {
   const { nodeId, isDrained, mayStop, absence, departure } = node;
   const confirmation = { name: String(nodeId), label: "Node id" };
   switch (step) {
@@ -62,7 +86,7 @@ function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: S
       return mayStop ? (
         <p>The node is drained and can be stopped.</p>
       ) : (
-        <Confirmation {...confirmation} action="Drain" onConfirm={() => drain(nodeId, false)}>
+        <Confirmation {...confirmation} action="Drain" onConfirm={() => perform(drain(nodeId, false))}>
           <p>
             The node transfers its leaderships, so that you can stop it without interrupting
             clients. After the stop, {riskText(absence, "while it is down")}.
@@ -71,7 +95,7 @@ function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: S
       );
     case "lead":
       return isDrained ? (
-        <Confirmation {...confirmation} action="End drain" onConfirm={() => drain(nodeId, true)}>
+        <Confirmation {...confirmation} action="End drain" onConfirm={() => perform(drain(nodeId, true))}>
           <p>The node can lead groups again. Run a balance afterwards.</p>
         </Confirmation>
       ) : (
@@ -82,7 +106,7 @@ function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: S
         <Confirmation
           {...confirmation}
           action="Replace"
-          onConfirm={(form) => replaceNode(nodeId, parseSuccessor(textField(form, "successor")))}
+          onConfirm={(form) => perform(replaceNode(nodeId, parseSuccessor(textField(form, "successor"))))}
         >
           <p>
             The new node copies all data of node {nodeId} and then replaces it. Every group keeps
@@ -97,7 +121,7 @@ function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: S
       );
     case "remove":
       return (
-        <Confirmation {...confirmation} action="Remove" onConfirm={() => replaceNode(nodeId, null)}>
+        <Confirmation {...confirmation} action="Remove" onConfirm={() => perform(replaceNode(nodeId, null))}>
           <p>
             The node's groups move to other nodes if there are enough. Afterwards,{" "}
             {riskText(departure, "without it")}. Its id cannot be reused.

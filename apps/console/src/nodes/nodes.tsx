@@ -29,7 +29,7 @@ const cluster = polled.value;
       <NodeTable nodes={cluster.nodes} isStale={isStale(polled)} />
       {cluster.isAdmin ? (
         <div class="columns">
-          <Maintenance nodes={cluster.nodes} />
+          <Maintenance nodes={cluster.nodes} refresh={polled.refresh} />
           <Balance />
         </div>
       ) : null}

@@ -6,7 +6,7 @@ import { Notice } from "../ui/notice.tsx";
 import { readable } from "../ui/readable.ts";
 import { textField } from "../ui/text-field.ts";
 import { useTask } from "../hooks/use-task.ts";
-import { readMessages, sendBack, type Start } from "./topics.ts";
+import { readMessages, readWhole, sendBack, type Start } from "./topics.ts";
 import { Empty } from "../ui/empty.tsx";
 
 /** The header that says why a message is a dead letter. */
@@ -17,17 +17,18 @@ interface MessageListProps {
   readonly partition: number;
 }
 
-/** Shows a page of messages from an offset or a time, initially the latest ones. */
+/** Shows a page of messages from an offset or a time, initially those at `first`. */
 export function MessageList({
   topic,
   partition,
   isCompacted,
-}: MessageListProps & { readonly isCompacted: boolean }) {
+  first,
+}: MessageListProps & { readonly isCompacted: boolean; readonly first: Start }) {
   const [page, setPage] = useState<Messages | null>(null);
   const { error, isBusy, run } = useTask();
   const show = (start: Start): void =>
     run(async () => setPage(await readMessages(topic, partition, start)));
-  useEffect(() => show(null), [topic, partition]);
+  useEffect(() => show(first), [topic, partition]);
   const search = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
@@ -37,6 +38,13 @@ export function MessageList({
   };
   const messages = page?.messages ?? [];
   const next = (messages.at(-1)?.offset ?? Infinity) + 1;
+  const before = messages[0]?.offset ?? 0;
+  const expand = (offset: number): void =>
+    run(async () => {
+      const whole = await readWhole(topic, partition, offset);
+      const replaced = messages.flatMap((each) => (each.offset === offset ? (whole ?? []) : each));
+      setPage(page && { ...page, messages: replaced });
+    });
   return (
     <section>
       <h2>Messages of partition {partition}</h2>
@@ -53,6 +61,11 @@ export function MessageList({
         <button type="button" disabled={isBusy} onClick={() => show(null)}>
           Latest
         </button>
+        {page !== null && before > page.startOffset ? (
+          <button type="button" disabled={isBusy} onClick={() => show({ before })}>
+            Previous
+          </button>
+        ) : null}
         {page !== null && next < page.nextOffset ? (
           <button type="button" disabled={isBusy} onClick={() => show({ offset: next })}>
             Next
@@ -66,7 +79,7 @@ export function MessageList({
         {messages.map((message, at) => (
           <li key={message.offset}>
             <Gap count={message.offset - (messages[at - 1]?.offset ?? Infinity) - 1} />
-            <Shown message={message} absent={isCompacted ? "tombstone" : "no value"} />
+            <Shown message={message} absent={isCompacted ? "tombstone" : "no value"} onExpand={() => isBusy || expand(message.offset)} />
           </li>
         ))}
       </ol>
@@ -96,7 +109,7 @@ function DeadLetters({
   const send = (): void =>
     run(async () => setSent(await sendBack(topic, partition, first.offset, count)));
   return (
-    <p class="row">
+    <div class="row">
       {sent === null ? (
         <>
           <span>
@@ -111,12 +124,19 @@ function DeadLetters({
         `Resent ${sent} to ${origins}. They also remain in this topic.`
       )}
       <Notice error={error} />
-    </p>
+    </div>
   );
 }
 
-/** Shows a message as an expandable row. `absent` describes a null value. */
-function Shown({ message, absent }: { readonly message: Message; readonly absent: string }) {
+interface ShownProps {
+  readonly message: Message;
+  /** Describes a null value. */
+  readonly absent: string;
+  readonly onExpand: () => void;
+}
+
+/** Shows a message as an expandable row. */
+function Shown({ message, absent, onExpand }: ShownProps) {
   const { offset, timestampMs, key, value, headers } = message;
   const reason = headers.find(([name]) => name === REASON)?.[1];
   return (
@@ -141,6 +161,11 @@ function Shown({ message, absent }: { readonly message: Message; readonly absent
         </dl>
       )}
       <pre tabIndex={0}>{value === null ? <i>{absent}</i> : readable(value)}</pre>
+      {message.isCut ? (
+        <button type="button" onClick={onExpand}>
+          Show the whole message
+        </button>
+      ) : null}
     </details>
   );
 }

@@ -128,7 +128,7 @@ function ConsumerTable({ consumers }: { readonly consumers: readonly Consumer[] 
           </tr>
         </thead>
         <tbody>
-          {consumers.map(({ group, members, lag, topics }) => (
+          {consumers.map(({ group, members, lag, topics, behind }) => (
             <tr key={group}>
               <td>{group}</td>
               <td class={`number ${members === 0 && lag !== 0 ? "alarm" : ""}`}>{members}</td>
@@ -137,6 +137,14 @@ function ConsumerTable({ consumers }: { readonly consumers: readonly Consumer[] 
                 {topics.map((name) => (
                   <div key={name}>
                     <TopicLink name={name} />
+                    {behind.filter(({ topic }) => topic === name).map(({ partition, offset }) => (
+                      <div key={partition} class="quiet">
+                        continues at{" "}
+                        <a href={`#/queue/${encodeURIComponent(name)}?partition=${partition}&offset=${offset}`}>
+                          partition {partition}, offset {offset}
+                        </a>
+                      </div>
+                    ))}
                   </div>
                 ))}
               </td>

@@ -13,6 +13,7 @@ const POLL_MS = 3000;
 const PAGE_SIZE = 50;
 
 export function TopicPage({ topic }: { readonly topic: string }) {
+  const linked = linkedPosition();
   /** The first partition in the table. Null until the user changes the page. */
   const [from, setFrom] = useState<number | null>(null);
   const load = useCallback(
@@ -33,7 +34,7 @@ const view = polled.value;
   if (view !== null) {
     first.current ??= view.from + Math.max(0, view.partitions.findIndex(hasMessages));
   }
-  const chosen = clicked ?? first.current ?? 0;
+  const chosen = clicked ?? linked?.partition ?? first.current ?? 0;
   return (
     <>
       <p class="path">
@@ -59,12 +60,19 @@ const view = polled.value;
             key={chosen}
             topic={topic}
             partition={chosen}
+            first={chosen === linked?.partition ? { offset: linked.offset } : null}
             isCompacted={view.cleanup !== "delete"}
           />
         </>
       )}
     </>
   );
+}
+
+/** Returns the message that the page's address names, if any. */
+function linkedPosition(): { readonly partition: number; readonly offset: number } | null {
+  const [, partition, offset] = /\?partition=(\d+)&offset=(\d+)$/u.exec(location.hash) ?? [];
+  return partition === undefined ? null : { partition: Number(partition), offset: Number(offset) };
 }
 
 function hasMessages(partition: Partition | null): boolean {

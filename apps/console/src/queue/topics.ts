@@ -1,4 +1,4 @@
-import type { LagHistory, Messages, Queue, TopicView } from "../api/responses.ts";
+import type { LagHistory, Message, Messages, Queue, TopicView } from "../api/responses.ts";
 import { ask, urlFor } from "../api/client.ts";
 
 /** Loads the topics and consumer groups whose names contain `find`, up to the given limits. */
@@ -17,11 +17,17 @@ export function loadLag(topic: string): Promise<LagHistory> {
 }
 
 /** The start position. Null for the latest messages. */
-export type Start = { readonly offset: number } | { readonly time: number } | null;
+export type Start = { readonly offset: number } | { readonly time: number } | { readonly before: number } | null;
 
 export function readMessages(topic: string, partition: number, start: Start): Promise<Messages> {
   const from = Object.entries(start ?? {}).map(([name, value]) => `&${name}=${value}`);
   return ask(`${pathOf(topic)}&partition=${partition}${from.join("")}`);
+}
+
+/** Reads one message with all its text. Undefined if it was deleted. */
+export async function readWhole(topic: string, partition: number, offset: number): Promise<Message | undefined> {
+  const { messages } = await ask<Messages>(`${pathOf(topic)}&partition=${partition}&offset=${offset}&whole`);
+  return messages.find((message) => message.offset === offset);
 }
 
 /** Resends dead letters to their source topic. Resolves with their number. */

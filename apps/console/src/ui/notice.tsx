@@ -1,3 +1,5 @@
+import { X } from "lucide-preact";
+import { useState } from "preact/hooks";
 import type { ApiError } from "../api/client.ts";
 import { useClock } from "../hooks/use-clock.ts";
 import type { Polled } from "../hooks/use-polled.ts";
@@ -42,14 +44,21 @@ export function firstProblem({ message }: ApiError): string {
   return message.split(/; (?=line \d+, column )/u)[0] ?? "";
 }
 
-/** Shows the server's error and a hint. */
+/** Shows the server's error and a hint. Its cause may have gone since, so it has a time and can be dismissed. */
 export function Notice({ error }: { readonly error: ApiError | null }) {
-  return error === null ? null : (
-    <p class="notice" role="alert">
-      <strong>{error.code}</strong> {firstProblem(error)}
-      <br />
-      {NEXT_STEPS[error.code] ?? COMMON_STEPS[error.status]}
-    </p>
+  const [dismissed, setDismissed] = useState<ApiError | null>(null);
+  return error === null || error === dismissed ? null : (
+    <div class="notice error">
+      <p role="alert">
+        <strong>{error.code}</strong> {firstProblem(error)}
+        <br />
+        {NEXT_STEPS[error.code] ?? COMMON_STEPS[error.status]}
+      </p>
+      <time>{new Date(error.timeMs).toLocaleTimeString()}</time>
+      <button type="button" class="icon" aria-label="Dismiss" onClick={() => setDismissed(error)}>
+        <X />
+      </button>
+    </div>
   );
 }
 

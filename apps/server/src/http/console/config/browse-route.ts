@@ -1,11 +1,12 @@
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import type { NodeClient } from "@dt/cluster/internal";
 import type { Entry, KeyView, ListedKey, Listing } from "@dt/console/answers";
-import type { KvKey } from "@dt/kv";
+import type { KvKey, KvNode } from "@dt/kv";
 import { listEntries } from "@dt/kv/internal";
 import type { StoreInfo } from "../../../gen/stores.ts";
 import { asStore } from "../../../stores/flat-store.ts";
 import type { LocalStores } from "../../../stores/local-stores.ts";
+import { pastEvents } from "../../../stores/past-events.ts";
 import { CONFIG_STORE, describeUnknownStore, type Store } from "../../../stores/store.ts";
 import { HttpError } from "../../http-error.ts";
 import { Parameters } from "../../parameters.ts";
@@ -56,7 +57,7 @@ async function browse(
   const given = new Parameters(query.parameters);
   const [name, path] = [given.text("store") ?? CONFIG_STORE.name, given.text("key") ?? ""];
   const [find, after] = [given.text("find") ?? "", given.text("after") ?? ""];
-  const reveal = given.flag("reveal");
+  const [reveal, isPast] = [given.flag("reveal"), given.flag("past")];
   given.finish();
   const store = await stores?.find(name);
   if (stores === null || store === undefined) {
@@ -67,6 +68,10 @@ async function browse(
   const opened = await reader.open(user, groupId, isFlat);
   const tree = asStore(opened.tree, store);
   const browsed = { store, tree, user, key };
+  if (isPast) {
+    user.acl.of(groupId).check(user.caller, "read", key);
+    return jsonResponse(200, { entry: await lastVersion(browsed) });
+  }
   const mayList = user.may("read", key, groupId, isFlat);
   const roots = mayList ? [] : await rootsBelow(browsed);
   if (key !== "" && roots.length === 0) {
@@ -96,6 +101,19 @@ async function browse(
     entry: node?.kind === "value" && (reveal || !isSecret) ? (nodeJson(key, node) as Entry) : null,
     listing: hasList ? await list(browsed, keys, find) : null,
   } satisfies KeyView);
+}
+
+/** Returns the last retained value of a deleted key, unless it can contain secrets. */
+async function lastVersion({ store, tree, key }: Browsed): Promise<Entry | null> {
+  if (isMasked(store, key)) {
+    return null;
+  }
+  const { revision } = await tree.listKeys("", { limit: 1 });
+  let last: KvNode | null = null;
+  for await (const { node } of pastEvents(tree, key, false, revision)) {
+    last = node?.kind === "value" ? node : last;
+  }
+  return last && (nodeJson(key, last) as Entry);
 }
 
 function isMasked({ groupId }: StoreInfo, key: string): boolean {

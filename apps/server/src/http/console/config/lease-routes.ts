@@ -38,6 +38,7 @@ async function showLeases(query: Query, user: Admitted, tree: KvClient): Promise
   const given = new Parameters(query.parameters);
   const find = given.text("find")?.toLowerCase() ?? "";
   given.finish();
+  const matches = (text: unknown): boolean => typeof text === "string" && text.toLowerCase().includes(find);
   const locks = new Map<string, Map<string, Lease>>();
   const instances = new Map<string, number>();
   const leases: Lease[] = [];
@@ -46,7 +47,7 @@ async function showLeases(query: Query, user: Admitted, tree: KvClient): Promise
   for await (const lease of visibleLeases(tree, user)) {
     count++;
     const keys: string[] = [];
-    for (const key of lease.keys.filter((each) => each.toLowerCase().includes(find))) {
+    for (const key of lease.keys.filter((each) => LOCK.test(each) || matches(each))) {
       const [lock, namespace] = [LOCK, INSTANCE].map((form) => form.exec(key)?.groups?.["name"]);
       if (lock !== undefined) {
         locks.set(
@@ -66,13 +67,17 @@ async function showLeases(query: Query, user: Admitted, tree: KvClient): Promise
       }
     }
   }
-  const queues = await readEach(firstRows(locks), ([name, byKey]) => readLock(tree, name, byKey));
+  // The name of a holder or waiter is the value of its key, so a search must also read the locks whose own name does not match.
+  const lockMap = (isNamed: boolean) => new Map([...locks].filter(([name]) => matches(name) === isNamed));
+  const [named, others] = [lockMap(true), lockMap(false)];
+  const read = [...firstRows(named), ...firstRows(others)];
+  const queues = await readEach(read, ([name, byKey]) => readLock(tree, name, byKey));
   return jsonResponse(200, {
     count,
-    locks: queues.filter(({ queue }) => queue.length > 0),
+    locks: queues.filter(({ name, queue }) => queue.some(({ value, lease }) => [name, value, lease.id].some(matches))),
     instances: firstRows(instances).map(([namespace, records]) => ({ namespace, records })),
     leases: leases.toSorted((a, b) => ((a.keys[0] ?? "") < (b.keys[0] ?? "") ? -1 : 1)),
-    hasMore: hasMore || Math.max(locks.size, instances.size) > SHOWN_ROWS,
+    hasMore: hasMore || Math.max(named.size, others.size, instances.size) > SHOWN_ROWS,
   } satisfies Leases);
 }
 

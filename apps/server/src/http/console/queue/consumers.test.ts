@@ -6,6 +6,7 @@ test("selects the consumer groups with the highest lag, sorted by name", () => {
     group: `g${at}`,
     members: 1,
     topics: [],
+    behind: [],
     lag,
   }));
   expect(furthestBehind(groups, 2).map(({ group }) => group)).toEqual(["g1", "g3"]);

@@ -14,6 +14,8 @@ import {
 } from "@dt/mq/internal";
 import { askPartitions } from "./ask-partitions.ts";
 
+const SHOWN_PARTITIONS = 3;
+
 /** Lists all consumer groups, with one call to each coordinator group and one to each node. */
 export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
   const { raft } = client;
@@ -43,20 +45,28 @@ export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
     ...group,
     partitions: Array.from(offsetsOf(group, topics), ([name, offset]) => {
       const { topic, partition } = readPartitionName(name);
-      return { topic, offset, groupId: topics.find(topic)?.groupIds[partition] ?? 0 };
+      return { topic, partition, offset, groupId: topics.find(topic)?.groupIds[partition] ?? 0 };
     }),
   }));
   const read = groups.flatMap(({ partitions }) => partitions.map(({ groupId }) => groupId));
   const summaries = await askPartitions(client, [...new Set(read)]);
-  return groups.map(({ group, members, classic, partitions }) => ({
-    group,
-    members: members.length + (classic?.members.length ?? 0),
-    topics: [...new Set(partitions.map(({ topic }) => topic))].toSorted(),
-    lag: partitions.reduce<number | null>((sum, { groupId, offset }) => {
+  return groups.map(({ group, members, classic, partitions }) => {
+    const known = partitions.flatMap(({ groupId, topic, partition, offset }) => {
       const summary = summaries.get(groupId);
-      return summary === undefined || sum === null ? null : sum + lagOf(offset, summary);
-    }, 0),
-  }));
+      return summary === undefined ? [] : { topic, partition, lag: lagOf(offset, summary), end: summary.nextOffset };
+    });
+    return {
+      group,
+      members: members.length + (classic?.members.length ?? 0),
+      topics: [...new Set(partitions.map(({ topic }) => topic))].toSorted(),
+      lag: known.length < partitions.length ? null : known.reduce((sum, { lag }) => sum + lag, 0),
+      behind: known
+        .filter(({ lag }) => lag > 0)
+        .toSorted((a, b) => b.lag - a.lag)
+        .slice(0, SHOWN_PARTITIONS)
+        .map(({ topic, partition, lag, end }) => ({ topic, partition, offset: end - lag })),
+    };
+  });
 }
 
 /** Returns the `limit` consumer groups with an unknown or the largest lag, sorted by name so that rows do not move. */

@@ -27,7 +27,7 @@ import { originOf, sendBack } from "./dead-letters.ts";
 import { lagOverTime } from "./lag-over-time.ts";
 import { currentSample, SAMPLE_SECONDS } from "./offset-history.ts";
 import { readLatest, readMessages } from "./read-messages.ts";
-import { textOf } from "./shown-text.ts";
+import { isCut, SHOWN_CHARACTERS, textOf } from "./shown-text.ts";
 
 const SHOWN_MESSAGES = 50;
 const SHOWN_SECONDS = 3600;
@@ -85,6 +85,8 @@ async function showQueue(
   const partition = given.integer("partition");
   const offset = given.integer("offset");
   const timestampMs = given.integer("time");
+  const before = given.integer("before");
+  const isWhole = given.flag("whole");
   const from = given.integer("from");
   const wantsLag = given.flag("lag");
   given.finish();
@@ -113,11 +115,13 @@ async function showQueue(
   const start =
     timestampMs === null ? { offset: Math.max(summary.startOffset, offset ?? 0) } : { timestampMs };
   const mq = new MqClient(client.raft);
-  const messages =
+  const earlier = { ...summary, nextOffset: Math.min(summary.nextOffset, before ?? Infinity) };
+  const found =
     offset === null && timestampMs === null
-      ? await readLatest(mq, topic, partition, summary, SHOWN_MESSAGES)
-      : await readMessages(mq, topic, partition, start, summary.nextOffset, SHOWN_MESSAGES);
-  return jsonResponse(200, { ...summary, messages: messages.map(show) } satisfies Messages);
+      ? await readLatest(mq, topic, partition, earlier, SHOWN_MESSAGES)
+      : await readMessages(mq, topic, partition, start, summary.nextOffset, isWhole ? 1 : SHOWN_MESSAGES);
+  const messages = found.map((each) => show(each, isWhole && found.length === 1 ? Infinity : SHOWN_CHARACTERS));
+  return jsonResponse(200, { ...summary, messages } satisfies Messages);
 }
 
 /** The summary includes all previously acknowledged messages. */
@@ -251,14 +255,15 @@ async function act(query: Query, client: NodeClient, user: Admitted): Promise<Ht
   return jsonResponse(200, { sent });
 }
 
-function show(message: ReceivedMessage): Message {
+function show(message: ReceivedMessage, maxLength: number): Message {
   const { offset, timestampMs, key, value, headers } = message;
   return {
     offset,
     timestampMs,
-    key: textOf(key),
-    value: textOf(value),
-    headers: Object.entries(headers).map(([name, header]) => [name, textOf(header)]),
+    key: textOf(key, maxLength),
+    value: textOf(value, maxLength),
+    headers: Object.entries(headers).map(([name, header]) => [name, textOf(header, maxLength)]),
     origin: originOf(message),
+    isCut: [key, value, ...Object.values(headers)].some((bytes) => isCut(bytes, maxLength)),
   };
 }

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 
-const SHOWN_CHARACTERS = 2000;
+export const SHOWN_CHARACTERS = 2000;
 
 /** Cuts a long text, and describes bytes that are no text. */
 export function textOf(bytes: Buffer | null, maxLength: number = SHOWN_CHARACTERS): string | null {
@@ -13,4 +13,9 @@ export function textOf(bytes: Buffer | null, maxLength: number = SHOWN_CHARACTER
   const text = bytes.toString("utf8");
   const rest = text.length - maxLength;
   return rest > 0 ? `${text.slice(0, maxLength)}… and ${rest} more characters` : text;
+}
+
+/** Whether `textOf` cuts these bytes. */
+export function isCut(bytes: Buffer | null, maxLength: number): boolean {
+  return bytes !== null && bytes.length > maxLength && isUtf8(bytes) && bytes.toString("utf8").length > maxLength;
 }
