@@ -549,7 +549,7 @@ test("dead jobs are searched and removed, a running job is canceled, and a finis
   expect(await mq.deadLetters("shop.dead").next()).toMatchObject({ done: true });
   await expect
     .poll(() => readAudit(raft, { target: "shop.dead", user: "bob", limit: 9 }), SOON)
-    .toMatchObject([{ action: "delete-jobs", detail: "removed dead jobs" }]);
+    .toMatchObject([{ action: "delete-jobs", detail: "removed 27 dead jobs from 0/0 to 0/26" }]);
 });
 
 test("a large namespace has pages and folders", async () => {

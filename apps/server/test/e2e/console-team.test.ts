@@ -122,8 +122,7 @@ test("an action changes only the object that its page names", BROWSER, async () 
     await page.locator("summary", { hasText: "Delete" }).click();
     await page.getByLabel("Name of the key to delete").fill(typed);
     await button(page, "Delete").click();
-    await page.waitForURL(/#\/keys\/\.?$/u);
-    await expect.poll(() => kv.get(key)).toBeNull();
+    await page.waitForURL(`${address}/keys/${key.startsWith("./") ? "." : ""}`);
   }
   const { entries } = await kv.listKeys("", { recursive: true });
   expect(entries.map(({ key }) => key)).toEqual(["r", "r/a", "victim"]);

@@ -123,7 +123,7 @@ function isTopicStep({ key, value }: ObservedWrite, held: Buffer | undefined): b
 /** The events of one request to the cluster metadata. The groups of a topic count as part of it. */
 export function metadataEvents(
   writes: readonly ObservedWrite[],
-  heldAt: (key: string) => Buffer | undefined,
+  heldAt: (key: string) => Buffer | undefined = () => undefined,
 ): AuditEvent[] {
   const events: AuditEvent[] = [];
   const groupIds: string[] = [];

@@ -16,7 +16,7 @@ function seriesOf<T>(all: Map<string, T>, { user, action, target }: Report, crea
   return all.getOrInsertComputed(JSON.stringify([user, action, target]), create);
 }
 
-/** Recognizes an action that reaches several partitions or nodes, such as a pause. It reaches each of them once. */
+/** Recognizes an action that reaches several partitions or nodes, such as the drain of a queue. It reaches each of them once. */
 export class ActionParts {
   readonly #last = new Map<string, { detail: string; lastMs: number; parts: Set<number> }>();
 

@@ -44,10 +44,11 @@ function queueChange(request: QueueRequest | null, partition: number): Change | 
   switch (request?.op) {
     case "configure": {
       const { partition: _, partitions: __, ...settings } = request.settings;
-      const isRead = Object.keys(settings).length === 0;
+      // The first partition takes the change, and the others get a copy of its settings.
+      const isChange = partition <= 0 && Object.keys(settings).length > 0;
       const [name, json] = [request.queue, JSON.stringify(settings)];
       const fields = { name, notes: [json] };
-      return isRead ? null : { action: "queue", detail: `${name} ${json}`, fields };
+      return isChange ? { action: "queue", detail: `${name} ${json}`, fields } : null;
     }
     case "cancel":
     case "cancelAhead":
@@ -91,7 +92,7 @@ export function auditPartition(
   add(MqCommand.deleteQueue, (body) => deletion(`deleted the queue ${body.toString()}`));
   add(MqCommand.cancelJob, (body, partition) => {
     const job = readJobRequest(body, 0, body.length);
-    return job && deletion(`removed ${jobText({ id: job.id.toString("base64") }, partition)} of ${job.queue}`);
+    return job && deletion(`removed ${jobText({ id: Buffer.from(job.id).toString("base64") }, partition)} of ${job.queue}`);
   });
   add(MqCommand.removeLetters, (body, partition) => {
     const letters = lettersText(body, partition);

@@ -34,7 +34,12 @@ export function isSecret(key: string, secrets: readonly string[]): boolean {
 
 function foldMark(mark: string): string[] {
   const names = fold(mark);
-  return [names, ...(ITEM.test(mark) ? [names.map(withoutIndex)] : [])].map((each) => each.join(""));
+  if (!ITEM.test(mark)) {
+    return [names.join("")];
+  }
+  // A mark on an item itself covers the list. `users/@0/password` leaves the names of the users visible.
+  const general = names.map(withoutIndex).join("");
+  return [names.join(""), general.replace(/(?<=[^@])@+$/u, "")];
 }
 
 /** `fold` removes every other `@`. */
