@@ -172,8 +172,8 @@ export function App() {
         {user === "" ? null : (
           <div class="user">
             <span>{user}</span>
-{/* A certificate logs in again with each request. */}
-{token === "" ? null : <LogOut onDone={leave} />}
+            {/* A certificate logs in again with each request. */}
+            {token === "" ? null : <LogOut onDone={leave} />}
           </div>
         )}
       </header>

@@ -53,10 +53,18 @@ export function LogIn({
       {other === null ? null : (
         <div class="banner warning row" role="status">
           Another tab is logged in as {other.user}.
-          <button type="button" onClick={() => (other.user === endedUser || mayDiscard()) && onUser(other)}>
+          <button
+            type="button"
+            onClick={() => (other.user === endedUser || mayDiscard()) && onUser(other)}
+          >
             Continue as {other.user}
           </button>
-          <LogOut onDone={() => { setOther(null); onLeave?.(); }} />
+          <LogOut
+            onDone={() => {
+              setOther(null);
+              onLeave?.();
+            }}
+          />
         </div>
       )}
       <form onSubmit={submit}>
@@ -81,7 +89,11 @@ export function LogOut({ onDone }: { readonly onDone: () => void }) {
   const { error, isBusy, run } = useTask();
   return (
     <>
-      <button type="button" disabled={isBusy} onClick={() => mayDiscard() && run(() => logOut().then(onDone))}>
+      <button
+        type="button"
+        disabled={isBusy}
+        onClick={() => mayDiscard() && run(() => logOut().then(onDone))}
+      >
         <LogOutIcon /> Log out
       </button>
       {error === null ? null : (

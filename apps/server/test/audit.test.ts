@@ -191,7 +191,9 @@ test("each action has one record that names its object, however many nodes and p
     timeoutMs: TIMEOUT_MS,
   });
   const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
-  const { groups: [groupId = 0] } = await topics.create({ name: "mail", partitions: 6 });
+  const {
+    groups: [groupId = 0],
+  } = await topics.create({ name: "mail", partitions: 6 });
   const queue = new MqConnection(raft).topic("mail").queue("send");
   const expected = ["topic mail"];
   const expectRecord = async (line: string): Promise<void> => {
@@ -201,7 +203,7 @@ test("each action has one record that names its object, however many nodes and p
       (await linesOf(raft))
         .filter((each) => !each.includes('"consumers"'))
         .map((each) => each.replaceAll(/anonymous: | ok| \{"partitions.*/gu, ""));
-    await expect.poll(lines, {timeout: 8000}).toEqual(expected);
+    await expect.poll(lines, { timeout: 8000 }).toEqual(expected);
   };
   for (let click = 0; click < 12; click++) {
     await queue.pause();

@@ -133,8 +133,13 @@ it("a user with permission on one configuration namespace can work with it", asy
   };
   expect((await send("GET", path, { cookie })).status).toBe(200);
   expect((await send("GET", "/console/config/webshop", { cookie })).status).toBe(403);
-  const read = async (): Promise<string> => JSON.parse((await send("GET", path, { cookie })).body).seen;
-  const edit = { action: "edit", seen: await read(), edits: [{ op: "put", key: "color", value: "blue" }] };
+  const read = async (): Promise<string> =>
+    JSON.parse((await send("GET", path, { cookie })).body).seen;
+  const edit = {
+    action: "edit",
+    seen: await read(),
+    edits: [{ op: "put", key: "color", value: "blue" }],
+  };
   expect((await act(edit)).status).toBe(403);
   await acl.grant("web", "write", "config/web");
   expect((await act(edit)).status).toBe(200);
@@ -188,20 +193,24 @@ it("a key is named in the path or in a parameter, and exactly", async () => {
 });
 
 // This test is the last, because it leaves the clock of this process advanced.
-it("an idle session expires, and its page keeps the unsaved text", needs("Chromium", CHROMIUM !== null), async () => {
-  const page = await scratchPage();
-  await page.goto(`http://127.0.0.1:${node.httpPort}/console/#/keys/idle`);
-  const enter = async (): Promise<void> => {
-    await page.getByLabel("User").fill("alice");
-    await page.getByLabel("Password").fill(PASSWORD);
-    await page.getByRole("button", { name: "Log in" }).click();
-  };
-  await enter();
-  await page.getByLabel("Value").fill("unsaved");
-  const now = performance.now.bind(performance);
-  vi.spyOn(performance, "now").mockImplementation(() => now() + 31 * 60_000);
-  await page.getByText("Your session has ended").waitFor();
-  await enter();
-  await page.getByRole("button", { name: "Create" }).waitFor();
-  expect(await page.getByLabel("Value").inputValue()).toBe("unsaved");
-});
+it(
+  "an idle session expires, and its page keeps the unsaved text",
+  needs("Chromium", CHROMIUM !== null),
+  async () => {
+    const page = await scratchPage();
+    await page.goto(`http://127.0.0.1:${node.httpPort}/console/#/keys/idle`);
+    const enter = async (): Promise<void> => {
+      await page.getByLabel("User").fill("alice");
+      await page.getByLabel("Password").fill(PASSWORD);
+      await page.getByRole("button", { name: "Log in" }).click();
+    };
+    await enter();
+    await page.getByLabel("Value").fill("unsaved");
+    const now = performance.now.bind(performance);
+    vi.spyOn(performance, "now").mockImplementation(() => now() + 31 * 60_000);
+    await page.getByText("Your session has ended").waitFor();
+    await enter();
+    await page.getByRole("button", { name: "Create" }).waitFor();
+    expect(await page.getByLabel("Value").inputValue()).toBe("unsaved");
+  },
+);

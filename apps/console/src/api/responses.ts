@@ -243,7 +243,11 @@ export interface Consumer {
   /** Messages that the group has not consumed yet. Null if no node reports one of its partitions. */
   readonly lag: number | null;
   /** Where the group continues in the partitions with the largest lag. */
-  readonly behind: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[];
+  readonly behind: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly offset: number;
+  }[];
 }
 
 export interface Partition {

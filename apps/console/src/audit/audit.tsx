@@ -20,7 +20,7 @@ export function Audit() {
   const query = useDebounced(new URLSearchParams({ user, target, action }).toString());
   const load = useCallback(() => ask<Trail>(`/console/audit?${query}`), [query]);
   const polled = usePolled(load, POLL_MS);
-const { value } = polled;
+  const { value } = polled;
   return (
     <>
       <div class="title">

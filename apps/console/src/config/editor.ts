@@ -59,7 +59,10 @@ const REPLACEMENT = EditorView.domEventHandlers({
     if (inputType !== "insertText" || data === null || selection.main.empty || readOnly) {
       return false;
     }
-    view.dispatch(view.state.replaceSelection(data), { userEvent: "input.type", scrollIntoView: true });
+    view.dispatch(view.state.replaceSelection(data), {
+      userEvent: "input.type",
+      scrollIntoView: true,
+    });
     return true;
   },
 });

@@ -122,7 +122,12 @@ export function FileView({ namespace, reveal, run, error: rejection }: PartProps
         >
           Save to draft
         </button>
-        <button type="button" hidden={edited === null} disabled={task.isBusy} onClick={() => setEdited(null)}>
+        <button
+          type="button"
+          hidden={edited === null}
+          disabled={task.isBusy}
+          onClick={() => setEdited(null)}
+        >
           Undo edits
         </button>
         <button type="button" class="end" title="Ctrl+F" onClick={() => editor?.search()}>

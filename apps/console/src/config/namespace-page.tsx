@@ -39,9 +39,8 @@ function Page({ name, view, onView, onMask }: PageProps) {
   const [reveal, setReveal] = useState(false);
   /** An editor stays mounted once it was opened, so that it keeps the user's edits. */
   const [opened, setOpened] = useState<readonly View[]>([view]);
-  const live = useLive<Namespace>(
-    urlOf(name, { reveal }),
-    ({ namespace }) => urlFor("/v1/watch/", `config/${namespace}`, { recursive: "" }),
+  const live = useLive<Namespace>(urlOf(name, { reveal }), ({ namespace }) =>
+    urlFor("/v1/watch/", `config/${namespace}`, { recursive: "" }),
   );
   const shown =
     live.value !== null && isStale(live)
@@ -55,7 +54,9 @@ function Page({ name, view, onView, onMask }: PageProps) {
       </p>
       <div class="title">
         <h1>{name}</h1>
-        {shown?.hasSecrets === true ? <Reveal reveal={reveal} onChange={reveal ? onMask : setReveal} /> : null}
+        {shown?.hasSecrets === true ? (
+          <Reveal reveal={reveal} onChange={reveal ? onMask : setReveal} />
+        ) : null}
       </div>
       <Freshness of={live} />
       <div class="pinned">
@@ -79,7 +80,9 @@ function Page({ name, view, onView, onMask }: PageProps) {
                     aria-pressed={each === view}
                     onClick={() => {
                       onView(each);
- setOpened([...new Set([...opened.filter((other) => other !== "Compare"), each])]);
+                      setOpened([
+                        ...new Set([...opened.filter((other) => other !== "Compare"), each]),
+                      ]);
                     }}
                   >
                     {ICONS[each]} {each}
@@ -94,7 +97,7 @@ function Page({ name, view, onView, onMask }: PageProps) {
                   Review {countText(shown.changes.length, "change")}
                 </button>
               </div>
-{question}
+              {question}
               {notes.map((note) => (
                 <p key={note} class="banner warning">
                   Warning: {note}.

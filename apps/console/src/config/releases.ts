@@ -46,13 +46,23 @@ export interface PartProps {
 }
 
 export function urlOf(name: string, parameters: Readonly<Record<string, unknown>> = {}): string {
-  const texts = Object.entries(parameters).map(([key, value]) => [key, JSON.stringify(value)] as const);
+  const texts = Object.entries(parameters).map(
+    ([key, value]) => [key, JSON.stringify(value)] as const,
+  );
   return urlFor("/console/config/", name, Object.fromEntries(texts));
 }
 
 /** `accepted` is the state of a conflict in which the user has chosen their own values. */
-export function act(name: string, action: Action, reveal: boolean, accepted?: string): Promise<Acted> {
-  return ask(urlOf(name, { reveal }), { method: "POST", body: JSON.stringify({ ...action, accepted }) });
+export function act(
+  name: string,
+  action: Action,
+  reveal: boolean,
+  accepted?: string,
+): Promise<Acted> {
+  return ask(urlOf(name, { reveal }), {
+    method: "POST",
+    body: JSON.stringify({ ...action, accepted }),
+  });
 }
 
 const NUMERIC = new Intl.Collator("en", { numeric: true });

@@ -122,7 +122,13 @@ function SecretField({ hidden }: { readonly hidden: boolean }) {
   );
 }
 
-function put(run: Run, form: HTMLFormElement, seen: string, key: string, value: string): Promise<boolean> {
+function put(
+  run: Run,
+  form: HTMLFormElement,
+  seen: string,
+  key: string,
+  value: string,
+): Promise<boolean> {
   const secrets = textField(form, "secret") === "" ? [] : [key];
   return run({ action: "edit", seen, edits: [{ op: "put", key, value }], secrets });
 }

@@ -37,13 +37,21 @@ export function Timeline(props: PartProps) {
   const isRejected =
     assigned.length > 0 &&
     assigned.every(({ problem, release, due }) => problem !== null && release !== due);
-  const liveChange = history.find((change) => isForAll(change) && change.release === current?.release);
+  const liveChange = history.find(
+    (change) => isForAll(change) && change.release === current?.release,
+  );
   const liveStyle = isRejected ? "bad" : "live";
   const previous = history.find(
-    (change) => isForAll(change) && change.release > 0 && change.release < (current?.release ?? 0) && !setbacks.has(change.release),
+    (change) =>
+      isForAll(change) &&
+      change.release > 0 &&
+      change.release < (current?.release ?? 0) &&
+      !setbacks.has(change.release),
   )?.release;
   /** The previous live release, unless its own entry is on this page. */
-  const distant = shown.some(({ kind, newest }) => kind === "publish" && newest === previous) ? undefined : previous;
+  const distant = shown.some(({ kind, newest }) => kind === "publish" && newest === previous)
+    ? undefined
+    : previous;
   const rolling = current?.rollout?.state === "running" ? current.rollout.release : null;
   const earlier = history.find(({ rollout }) => rollout?.release === chosen)?.rollout;
   if (history.length === 0) {
@@ -116,7 +124,7 @@ export function Timeline(props: PartProps) {
                     label={isRollback ? "Roll back" : "Release"}
                     onDone={close}
                   >
-{cancel}
+                    {cancel}
                   </Rollout>
                 </>
               ) : (

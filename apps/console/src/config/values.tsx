@@ -93,7 +93,7 @@ export function Values({ namespace, run }: PartProps) {
             <li key={key}>
               <KeyName name={key} />
               <div class="setting">
-                {editorOf(key, edits.get(key)) ?? (
+                {editorOf(key, edits.get(key)) ??
                   variants.map(({ kind, label, value }) => (
                     <div key={label} class="variant">
                       {kind === "live" && variants.length === 1 ? null : (
@@ -101,8 +101,7 @@ export function Values({ namespace, run }: PartProps) {
                       )}
                       {value === undefined ? <i>removed</i> : <ShownValue value={value} />}
                     </div>
-                  ))
-                )}
+                  ))}
               </div>
               <div class="actions" hidden={!mayEdit || edits.has(key)}>
                 <button
@@ -130,8 +129,7 @@ export function Values({ namespace, run }: PartProps) {
         </ul>
       </div>
       {pages}
-<NewSetting namespace={namespace} run={run} />
+      <NewSetting namespace={namespace} run={run} />
     </section>
   );
 }
-

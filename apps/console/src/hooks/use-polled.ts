@@ -23,7 +23,12 @@ const MOST_IDLE_MS = 30_000;
 
 /** Polls while the page is visible, and immediately when it becomes visible again. `load` must be a stable function. */
 export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: number): Polled<T> {
-  const [state, setState] = useState<Omit<Polled<T>, "refresh">>({ value: null, error: null, atMs: 0, isLate: false });
+  const [state, setState] = useState<Omit<Polled<T>, "refresh">>({
+    value: null,
+    error: null,
+    atMs: 0,
+    isLate: false,
+  });
   const waiting = useRef<(() => void)[]>([]);
   const wake = useRef(() => {});
   const refresh = useCallback(

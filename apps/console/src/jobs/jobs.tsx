@@ -24,7 +24,7 @@ function Queues() {
   const find = useDebounced(filter);
   const load = useCallback(() => loadJobs<JobsOverview>({ find }), [find]);
   const polled = usePolled(load, LIST_MS);
-const { value, refresh } = polled;
+  const { value, refresh } = polled;
   return (
     <>
       <div class="title">

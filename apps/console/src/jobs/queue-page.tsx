@@ -81,7 +81,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
     [topic, queue, state, cursor, text],
   );
   const polled = usePolled(load, POLL_MS);
-const { value, refresh } = polled;
+  const { value, refresh } = polled;
   const task = useTask();
   const page = value?.page ?? null;
   const isCurrent = value?.state === state && value.cursor === cursor && value.text === text;
@@ -160,25 +160,27 @@ const { value, refresh } = polled;
       </div>
       <p class="quiet">{page === null ? "" : settingsText(page)}</p>
       <div class="tabs states">
-        {STATES.filter((each) => each in counts || each === state || !OPTIONAL.has(each)).map((each) => (
-          <button
-            key={each}
-            type="button"
-            aria-pressed={each === state && (isDead || text === "")}
-            onClick={() => show(each)}
-          >
-            {each}{" "}
-            <span
-              class={`tag ${(each === "dead" || each === "failed") && counts[each] ? "bad" : ""}`}
+        {STATES.filter((each) => each in counts || each === state || !OPTIONAL.has(each)).map(
+          (each) => (
+            <button
+              key={each}
+              type="button"
+              aria-pressed={each === state && (isDead || text === "")}
+              onClick={() => show(each)}
             >
-              {page?.isExact === false && (each === "waiting" || each === "delayed") ? "≈ " : ""}
-              {counts[each]?.toLocaleString("en")}
-            </span>
-          </button>
-        ))}
+              {each}{" "}
+              <span
+                class={`tag ${(each === "dead" || each === "failed") && counts[each] ? "bad" : ""}`}
+              >
+                {page?.isExact === false && (each === "waiting" || each === "delayed") ? "≈ " : ""}
+                {counts[each]?.toLocaleString("en")}
+              </span>
+            </button>
+          ),
+        )}
       </div>
       <Freshness of={polled} />
-<Notice error={task.error ?? denial} />
+      <Notice error={task.error ?? denial} />
       <section hidden={denial !== null}>
         <div class="row">
           <Filter

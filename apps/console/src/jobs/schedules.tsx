@@ -88,7 +88,8 @@ export function Schedules({ schedules, onChange }: SchedulesProps) {
         >
           <p>
             This removes the schedule <strong>{removed.name}</strong> of the topic{" "}
-            <strong>{removed.topic}</strong>. The jobs that it has already sent stay in their queues.
+            <strong>{removed.topic}</strong>. The jobs that it has already sent stay in their
+            queues.
           </p>
         </Confirmation>
       )}

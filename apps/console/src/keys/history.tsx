@@ -53,10 +53,9 @@ export function History({ name, entry, onTake, isStale }: HistoryProps) {
                 {timeOf(version.updatedAt)}, revision {version.modRevision}
                 {version.version === 1 ? ", created" : ""}
               </span>
-              {onTake === null ||
-              version.modRevision === entry?.modRevision ? null : (
+              {onTake === null || version.modRevision === entry?.modRevision ? null : (
                 <button type="button" disabled={isBusy} onClick={() => run(() => onTake(version))}>
-{version.value === undefined ? "Restore this version" : "Edit this version"}
+                  {version.value === undefined ? "Restore this version" : "Edit this version"}
                 </button>
               )}
             </p>

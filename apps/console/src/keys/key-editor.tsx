@@ -31,13 +31,17 @@ export function KeyEditor({ name, entry, mayWrite, draft, onDraft, refresh }: Ed
   const { text, base } = draft ?? { text: entry?.value ?? "", base: entry };
   const isChanged = draft !== null && text !== entry?.value;
   const isContested =
-    isChanged && !isBusy && (base?.value !== entry?.value || base?.valueBase64 !== entry?.valueBase64);
+    isChanged &&
+    !isBusy &&
+    (base?.value !== entry?.value || base?.valueBase64 !== entry?.valueBase64);
   useUnsaved(isChanged);
   const save = (): void =>
     run(async () => {
       await writeKey(entry ?? { key: name, modRevision: 0 }, { value: text }).finally(refresh);
       // Keep anything typed in the meantime.
-      onDraft((now) => (now === null || now.text === text ? null : { ...now, base: { value: text } }));
+      onDraft((now) =>
+        now === null || now.text === text ? null : { ...now, base: { value: text } },
+      );
     });
   const type = (typed: string): void => {
     const next = withEndingsOf(base?.value ?? "", typed);
@@ -82,7 +86,9 @@ export function KeyEditor({ name, entry, mayWrite, draft, onDraft, refresh }: Ed
         </p>
       )}
       {/* The conflict explains this error. */}
-      <Notice error={error?.code === "DT_HTTP_CHANGED" && (isContested || !isChanged) ? null : error} />
+      <Notice
+        error={error?.code === "DT_HTTP_CHANGED" && (isContested || !isChanged) ? null : error}
+      />
     </div>
   );
 }

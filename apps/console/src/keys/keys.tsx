@@ -78,7 +78,7 @@ export function Keys({ name: key }: { readonly name: string }) {
           onPages={setPages}
         />
       ) : null}
-<NewKey prefix={prefix} isOffered={mayWrite && hasList} />
+      <NewKey prefix={prefix} isOffered={mayWrite && hasList} />
       {live.value?.mayWrite === true && key === "" ? <Retention /> : null}
       {mayWrite && key !== "" && (isFlat ? entry !== null : !isAbsent) ? (
         <Deletion

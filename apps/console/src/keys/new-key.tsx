@@ -39,7 +39,12 @@ export function NewKey({ prefix, isOffered }: NewKeyProps) {
         </label>
         <label>
           Value{" "}
-          <textarea name="value" rows={4} value={value} onInput={({ currentTarget }) => setValue(currentTarget.value)} />
+          <textarea
+            name="value"
+            rows={4}
+            value={value}
+            onInput={({ currentTarget }) => setValue(currentTarget.value)}
+          />
         </label>
         <button type="submit" disabled={isBusy}>
           Create

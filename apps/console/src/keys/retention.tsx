@@ -35,7 +35,11 @@ export function Retention() {
     <details onToggle={({ currentTarget }) => (currentTarget.open ? load() : setKept(null))}>
       <summary>History retention</summary>
       {kept === null ? null : (
-        <form key={FIELDS.map(({ name }) => kept[name]).join()} onSubmit={save} onInput={() => setSaved(false)}>
+        <form
+          key={FIELDS.map(({ name }) => kept[name]).join()}
+          onSubmit={save}
+          onInput={() => setSaved(false)}
+        >
           <p>
             The history starts at revision {kept.oldestRevision}. Lower limits discard older
             versions for all clients.

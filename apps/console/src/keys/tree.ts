@@ -16,15 +16,17 @@ export function urlOf(path: string, parameters: Readonly<Record<string, string>>
 }
 
 /** Returns a URL for a key of the current store. */
-export function keyUrl(path: string, key: string, parameters: Readonly<Record<string, string>>): string {
+export function keyUrl(
+  path: string,
+  key: string,
+  parameters: Readonly<Record<string, string>>,
+): string {
   return urlFor(path, key, { store: currentStore(), ...parameters });
 }
 
 /** Reads a key as of a revision. Every replica that has the revision returns the same. */
 export function readKeyAt(key: string, revision: number, isStale: boolean): Promise<Entry> {
-  return ask(
-    keyUrl("/v1/kv/", key, { revision: String(revision), stale: String(isStale) }),
-  );
+  return ask(keyUrl("/v1/kv/", key, { revision: String(revision), stale: String(isStale) }));
 }
 
 /** Reads the last value of a deleted key. Null if none is retained. */
@@ -39,7 +41,9 @@ export async function writeKey(
 ): Promise<void> {
   if (lease === undefined) {
     const url = keyUrl("/v1/kv/", key, { ifRevision: String(modRevision) });
-    const body = content.value ?? Uint8Array.from(atob(content.valueBase64 ?? ""), (byte) => byte.charCodeAt(0));
+    const body =
+      content.value ??
+      Uint8Array.from(atob(content.valueBase64 ?? ""), (byte) => byte.charCodeAt(0));
     await ask(url, { method: "PUT", body });
     return;
   }

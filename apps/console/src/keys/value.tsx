@@ -43,10 +43,7 @@ export function Value({ name, entry, isAbsent, mayWrite, isStale, refresh }: Val
         ) : null}
       </section>
       {entry === null && !isAbsent ? null : (
-        <History
-          {...{ name, entry, isStale }}
-          onTake={mayWrite ? take : null}
-        />
+        <History {...{ name, entry, isStale }} onTake={mayWrite ? take : null} />
       )}
     </>
   );

@@ -26,7 +26,10 @@ interface ListProps {
 export function Leases() {
   const [filter, setFilter] = useState("");
   const find = useDebounced(filter);
-  const load = useCallback(() => ask<LeaseList>(`/console/leases/?find=${encodeURIComponent(find)}`), [find]);
+  const load = useCallback(
+    () => ask<LeaseList>(`/console/leases/?find=${encodeURIComponent(find)}`),
+    [find],
+  );
   const polled = usePolled(load, POLL_MS);
   const { value, atMs, refresh } = polled;
   const { locks = [], leases = [], instances = [] } = value ?? {};

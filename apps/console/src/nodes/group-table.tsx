@@ -29,7 +29,9 @@ export function GroupTable({ groups, actions }: GroupTableProps) {
               <td class="extra">{group.kind}</td>
               <td class="short extra">{group.voters.join(", ")}</td>
               <td>{group.leaderId === 0 ? "none" : group.leaderId}</td>
-              <td class="number">{group.leaderId === 0 ? "unknown" : group.outlook.lag.toLocaleString("en")}</td>
+              <td class="number">
+                {group.leaderId === 0 ? "unknown" : group.outlook.lag.toLocaleString("en")}
+              </td>
               <td class={troublesOf(group).length > 0 ? "advice" : ""}>
                 {group.spare < 0 ? "unavailable" : nodesText(group.spare)}
                 {troublesOf(group).map((text) => (

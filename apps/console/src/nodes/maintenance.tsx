@@ -86,7 +86,11 @@ function StepForm({ node, step, perform }: StepFormProps) {
       return mayStop ? (
         <p>The node is drained and can be stopped.</p>
       ) : (
-        <Confirmation {...confirmation} action="Drain" onConfirm={() => perform(drain(nodeId, false))}>
+        <Confirmation
+          {...confirmation}
+          action="Drain"
+          onConfirm={() => perform(drain(nodeId, false))}
+        >
           <p>
             The node transfers its leaderships, so that you can stop it without interrupting
             clients. After the stop, {riskText(absence, "while it is down")}.
@@ -95,7 +99,11 @@ function StepForm({ node, step, perform }: StepFormProps) {
       );
     case "lead":
       return isDrained ? (
-        <Confirmation {...confirmation} action="End drain" onConfirm={() => perform(drain(nodeId, true))}>
+        <Confirmation
+          {...confirmation}
+          action="End drain"
+          onConfirm={() => perform(drain(nodeId, true))}
+        >
           <p>The node can lead groups again. Run a balance afterwards.</p>
         </Confirmation>
       ) : (
@@ -106,7 +114,9 @@ function StepForm({ node, step, perform }: StepFormProps) {
         <Confirmation
           {...confirmation}
           action="Replace"
-          onConfirm={(form) => perform(replaceNode(nodeId, parseSuccessor(textField(form, "successor"))))}
+          onConfirm={(form) =>
+            perform(replaceNode(nodeId, parseSuccessor(textField(form, "successor"))))
+          }
         >
           <p>
             The new node copies all data of node {nodeId} and then replaces it. Every group keeps
@@ -121,7 +131,11 @@ function StepForm({ node, step, perform }: StepFormProps) {
       );
     case "remove":
       return (
-        <Confirmation {...confirmation} action="Remove" onConfirm={() => perform(replaceNode(nodeId, null))}>
+        <Confirmation
+          {...confirmation}
+          action="Remove"
+          onConfirm={() => perform(replaceNode(nodeId, null))}
+        >
           <p>
             The node's groups move to other nodes if there are enough. Afterwards,{" "}
             {riskText(departure, "without it")}. Its id cannot be reused.

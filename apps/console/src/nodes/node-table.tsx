@@ -4,7 +4,13 @@ import { sizeText } from "../ui/size-text.ts";
 /** A disk with a smaller share of free space is highlighted. */
 const LITTLE_SPACE = 0.1;
 
-export function NodeTable({ nodes, isStale }: { readonly nodes: readonly NodeRow[]; readonly isStale: boolean }) {
+export function NodeTable({
+  nodes,
+  isStale,
+}: {
+  readonly nodes: readonly NodeRow[];
+  readonly isStale: boolean;
+}) {
   const hasZones = nodes.some(({ zone }) => zone !== undefined);
   const hasMachines = nodes.some(({ machine }) => machine !== undefined);
   return (

@@ -18,7 +18,7 @@ export function Nodes() {
   const find = useDebounced(filter);
   const load = useCallback(() => loadCluster(find, limit), [find, limit]);
   const polled = usePolled(load, POLL_MS);
-const cluster = polled.value;
+  const cluster = polled.value;
   if (cluster === null) {
     return <Freshness of={polled} />;
   }

@@ -39,7 +39,11 @@ export async function transfer(groupId: number, leaderId: number): Promise<void>
 }
 
 function act(action: object): Promise<Moves> {
-  return ask("/console/cluster", { method: "POST", body: JSON.stringify(action), timeoutMs: ACTION_MS });
+  return ask("/console/cluster", {
+    method: "POST",
+    body: JSON.stringify(action),
+    timeoutMs: ACTION_MS,
+  });
 }
 
 /** Describes the risk of an operation as the end of a sentence. `then` says when the risk applies. */

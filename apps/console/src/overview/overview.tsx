@@ -49,7 +49,10 @@ export function Overview() {
   const isKnown = !isStale(polled);
   const { level, text } = isKnown
     ? assessHealth(cluster)
-    : { level: "bad", text: `The cluster's state is unknown, because node ${cluster.nodeId} does not report it.` };
+    : {
+        level: "bad",
+        text: `The cluster's state is unknown, because node ${cluster.nodeId} does not report it.`,
+      };
   return (
     <>
       <h1>Overview</h1>
@@ -98,12 +101,20 @@ const LATEST: readonly ValueOf[] = [
 ];
 
 /** Null stands for data that is missing or old. */
-function Figures({ cluster, load }: { readonly cluster: OverviewResponse | null; readonly load: Load | null }) {
+function Figures({
+  cluster,
+  load,
+}: {
+  readonly cluster: OverviewResponse | null;
+  readonly load: Load | null;
+}) {
   const { nodes = [], groupCount = 0 } = cluster ?? {};
   const stopped = cluster?.stopped.count ?? 0;
   const up = nodes.filter(({ reason }) => reason === "").length;
   const share = (count: number, all: number) =>
-    cluster === null ? { value: "–" } : { value: format(count), unit: `of ${format(all)}`, isBad: count < all };
+    cluster === null
+      ? { value: "–" }
+      : { value: format(count), unit: `of ${format(all)}`, isBad: count < all };
   const [, requests = "–", messages = "–", latency = "–"] = (
     load === null ? [] : columnsOf(load, LATEST)
   )
@@ -111,14 +122,11 @@ function Figures({ cluster, load }: { readonly cluster: OverviewResponse | null;
     .map((value) => (value === null ? "–" : format(value)));
   return (
     <dl class="figures">
-      <Figure
-        icon={Server}
-        label="Nodes up"
-{...share(up, nodes.length)} />
+      <Figure icon={Server} label="Nodes up" {...share(up, nodes.length)} />
       <Figure
         icon={Network}
         label="Groups available"
-{...share(groupCount - stopped, groupCount)}
+        {...share(groupCount - stopped, groupCount)}
       />
       <Figure icon={Activity} label="Requests" value={requests} unit="/s" />
       <Figure icon={Layers} label="Messages" value={messages} unit="/s" />

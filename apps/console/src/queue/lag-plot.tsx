@@ -11,8 +11,8 @@ const COLORS = ["#3b82f6", "#f59e0b", "#10b981", "#ef4444", "#a78bfa", "#ec4899"
 export function LagPlot({ topic }: { readonly topic: string }) {
   const load = useCallback(() => loadLag(topic), [topic]);
   const polled = usePolled(load, POLL_MS);
-// The legend would call the last known lag the present one.
-const history = isStale(polled) ? null : polled.value;
+  // The legend would call the last known lag the present one.
+  const history = isStale(polled) ? null : polled.value;
   if (history === null || history.consumers.length === 0) {
     return null;
   }

@@ -79,7 +79,11 @@ export function MessageList({
         {messages.map((message, at) => (
           <li key={message.offset}>
             <Gap count={message.offset - (messages[at - 1]?.offset ?? Infinity) - 1} />
-            <Shown message={message} absent={isCompacted ? "tombstone" : "no value"} onExpand={() => isBusy || expand(message.offset)} />
+            <Shown
+              message={message}
+              absent={isCompacted ? "tombstone" : "no value"}
+              onExpand={() => isBusy || expand(message.offset)}
+            />
           </li>
         ))}
       </ol>

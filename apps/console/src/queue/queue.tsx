@@ -24,7 +24,7 @@ function Topics() {
   const find = useDebounced(filter);
   const load = useCallback(() => loadQueue(find, topics, consumers), [find, topics, consumers]);
   const polled = usePolled(load, LIST_MS);
-const queue = polled.value;
+  const queue = polled.value;
   if (queue === null) {
     return <Freshness of={polled} />;
   }
@@ -137,14 +137,18 @@ function ConsumerTable({ consumers }: { readonly consumers: readonly Consumer[] 
                 {topics.map((name) => (
                   <div key={name}>
                     <TopicLink name={name} />
-                    {behind.filter(({ topic }) => topic === name).map(({ partition, offset }) => (
-                      <div key={partition} class="quiet">
-                        continues at{" "}
-                        <a href={`#/queue/${encodeURIComponent(name)}?partition=${partition}&offset=${offset}`}>
-                          partition {partition}, offset {offset}
-                        </a>
-                      </div>
-                    ))}
+                    {behind
+                      .filter(({ topic }) => topic === name)
+                      .map(({ partition, offset }) => (
+                        <div key={partition} class="quiet">
+                          continues at{" "}
+                          <a
+                            href={`#/queue/${encodeURIComponent(name)}?partition=${partition}&offset=${offset}`}
+                          >
+                            partition {partition}, offset {offset}
+                          </a>
+                        </div>
+                      ))}
                   </div>
                 ))}
               </td>

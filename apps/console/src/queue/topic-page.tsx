@@ -21,7 +21,7 @@ export function TopicPage({ topic }: { readonly topic: string }) {
     [topic, from],
   );
   const polled = usePolled(load, POLL_MS);
-const view = polled.value;
+  const view = polled.value;
   useEffect(() => {
     // The topic was created again with fewer partitions.
     if (view !== null && view.from >= view.partitionCount) {

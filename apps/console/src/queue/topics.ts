@@ -17,7 +17,11 @@ export function loadLag(topic: string): Promise<LagHistory> {
 }
 
 /** The start position. Null for the latest messages. */
-export type Start = { readonly offset: number } | { readonly time: number } | { readonly before: number } | null;
+export type Start =
+  | { readonly offset: number }
+  | { readonly time: number }
+  | { readonly before: number }
+  | null;
 
 export function readMessages(topic: string, partition: number, start: Start): Promise<Messages> {
   const from = Object.entries(start ?? {}).map(([name, value]) => `&${name}=${value}`);
@@ -25,8 +29,14 @@ export function readMessages(topic: string, partition: number, start: Start): Pr
 }
 
 /** Reads one message with all its text. Undefined if it was deleted. */
-export async function readWhole(topic: string, partition: number, offset: number): Promise<Message | undefined> {
-  const { messages } = await ask<Messages>(`${pathOf(topic)}&partition=${partition}&offset=${offset}&whole`);
+export async function readWhole(
+  topic: string,
+  partition: number,
+  offset: number,
+): Promise<Message | undefined> {
+  const { messages } = await ask<Messages>(
+    `${pathOf(topic)}&partition=${partition}&offset=${offset}&whole`,
+  );
   return messages.find((message) => message.offset === offset);
 }
 

@@ -46,7 +46,9 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
                     <span class="tag drafted">paused</span>
                   </>
                 ) : null}
-{counts.isPartial === true ? <div class="alarm">The counts lack a partition that is unavailable.</div> : null}
+                {counts.isPartial === true ? (
+                  <div class="alarm">The counts lack a partition that is unavailable.</div>
+                ) : null}
               </td>
               <Count of={left + open} />
               <Count of={counts.delayed} style="extra" />

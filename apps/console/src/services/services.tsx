@@ -17,7 +17,7 @@ function load(): Promise<ServiceList> {
 /** Shows the replicas of each service's shards. */
 export function Services() {
   const polled = usePolled(load, POLL_MS);
-const { value } = polled;
+  const { value } = polled;
   return (
     <>
       <h1>Services</h1>

@@ -25,14 +25,7 @@ export function Confirmation(props: ConfirmationProps) {
   return <Form key={JSON.stringify([props.action, props.scope, props.name])} {...props} />;
 }
 
-function Form({
-  name,
-  label,
-  action,
-  children,
-  onCancel,
-  onConfirm,
-}: ConfirmationProps) {
+function Form({ name, label, action, children, onCancel, onConfirm }: ConfirmationProps) {
   // A field cannot hold a line break, and a page shows several spaces as one.
   const wanted = /^\s|\s$|\s\s|[^\S ]|\p{C}/u.test(name) ? quoted(name) : name;
   const [typed, setTyped] = useState("");

@@ -64,7 +64,9 @@ export function Notice({ error }: { readonly error: ApiError | null }) {
 
 /** Whether a page shows data that may be out of date. */
 export function isStale({ value, error, isLate }: Polled<object | null>): boolean {
-  return value !== null && (error !== null || isLate || ("isStale" in value && value.isStale === true));
+  return (
+    value !== null && (error !== null || isLate || ("isStale" in value && value.isStale === true))
+  );
 }
 
 /** Shows why a page has no data, or stale data. Every page that polls has one. */
@@ -82,14 +84,17 @@ export function Freshness({ of }: { readonly of: Polled<object | null> }) {
             </>
           ) : (
             <>
-              {error === null ? "The node is not responding" : "The last update failed"}. This is the state of <Age sinceMs={of.atMs} /> ago.
+              {error === null ? "The node is not responding" : "The last update failed"}. This is
+              the state of <Age sinceMs={of.atMs} /> ago.
             </>
           )}
         </p>
       ) : null}
       <Notice error={error} />
       {value === null && error === null ? (
-        <p class="quiet">{isLate ? "Still loading. The node may be down, or lack a quorum." : "Loading…"}</p>
+        <p class="quiet">
+          {isLate ? "Still loading. The node may be down, or lack a quorum." : "Loading…"}
+        </p>
       ) : null}
     </>
   );

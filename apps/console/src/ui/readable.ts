@@ -10,7 +10,8 @@ export function readable(text: string): string {
     return text;
   }
   let depth = 0;
-  const newLine = (step: number): string => `\n${"  ".repeat(Math.min(MAX_DEPTH, (depth += step)))}`;
+  const newLine = (step: number): string =>
+    `\n${"  ".repeat(Math.min(MAX_DEPTH, (depth += step)))}`;
   return Array.from(text.matchAll(TOKEN), ([token]) => {
     switch (token) {
       case "{":

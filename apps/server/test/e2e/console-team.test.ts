@@ -131,7 +131,10 @@ test("an action changes only the object that its page names", BROWSER, async () 
   await page.getByLabel("Key", { exact: true }).fill("port");
   await button(page, "Add to draft").click();
   await button(page, "Publish").waitFor();
-  expect([await kv.get("config/web"), (await kv.get("config/./web"))?.kind]).toEqual([null, "directory"]);
+  expect([await kv.get("config/web"), (await kv.get("config/./web"))?.kind]).toEqual([
+    null,
+    "directory",
+  ]);
 
   const mq = new MqConnection(raft);
   for (const topic of ["mail", "sms"]) {
@@ -146,44 +149,55 @@ test("an action changes only the object that its page names", BROWSER, async () 
   expect(await page.getByLabel("Schedule name").inputValue()).toBe("");
 });
 
-test("two users edit one draft, and neither replaces the other's value unasked", BROWSER, async () => {
-  const { visit, publish } = await startTeam();
-  const drafted = await publish("web", { pool: "1", port: "80", "hosts/@0": "a", "hosts/@1": "b" });
-  const [ann, bob] = [await visit("ann", "/config/web"), await visit("bob", "/config/web")];
-  const type = async (page: Page, key: string, text: string): Promise<void> => {
-    await button(page, `Edit ${key}`).click();
-    await page.getByRole("textbox", { name: key, exact: true }).fill(text);
-  };
-  const save = (page: Page): Promise<void> => button(page, "Save to draft").click();
-  const conflicts = (): Promise<string[]> => ann.locator(".conflict tbody td").allInnerTexts();
-  await type(ann, "pool", "100");
-  await type(bob, "pool", "200");
-  await save(bob);
-  await button(ann, "Review 1 change").waitFor();
-  await save(ann);
-  await expect.poll(conflicts).toEqual(["pool", "200", "100"]);
-  expect(await drafted()).toMatchObject({ pool: "200" });
-  await button(ann, "Replace with mine").click();
-  await expect.poll(drafted).toMatchObject({ pool: "100" });
+test(
+  "two users edit one draft, and neither replaces the other's value unasked",
+  BROWSER,
+  async () => {
+    const { visit, publish } = await startTeam();
+    const drafted = await publish("web", {
+      pool: "1",
+      port: "80",
+      "hosts/@0": "a",
+      "hosts/@1": "b",
+    });
+    const [ann, bob] = [await visit("ann", "/config/web"), await visit("bob", "/config/web")];
+    const type = async (page: Page, key: string, text: string): Promise<void> => {
+      await button(page, `Edit ${key}`).click();
+      await page.getByRole("textbox", { name: key, exact: true }).fill(text);
+    };
+    const save = (page: Page): Promise<void> => button(page, "Save to draft").click();
+    const conflicts = (): Promise<string[]> => ann.locator(".conflict tbody td").allInnerTexts();
+    await type(ann, "pool", "100");
+    await type(bob, "pool", "200");
+    await save(bob);
+    await button(ann, "Review 1 change").waitFor();
+    await save(ann);
+    await expect.poll(conflicts).toEqual(["pool", "200", "100"]);
+    expect(await drafted()).toMatchObject({ pool: "200" });
+    await button(ann, "Replace with mine").click();
+    await expect.poll(drafted).toMatchObject({ pool: "100" });
 
-  // Ann removes an item and changes the pool. Bob appends an item and changes the port.
-  for (const page of [ann, bob]) {
-    await button(page, "File").click();
-    await page.getByLabel("Settings file").getByText("pool: 100").waitFor();
-  }
-  await retype(ann, "{hosts: [b], pool: 5, port: 80}");
-  await retype(bob, "{hosts: [a, b, c], pool: 100, port: 81}");
-  await save(bob);
-  await expect.poll(drafted).toMatchObject({ port: "81" });
-  await save(ann);
-  await expect.poll(conflicts).toEqual(["hosts/@0", "a", "b", "hosts/@1", "b", "", "hosts/@2", "c", ""]);
-  await button(ann, "Keep editing").click();
-  await deciding(ann, false, ann.getByRole("link", { name: "Keys" }));
-  await ann.waitForURL(/#\/config\/web$/u);
-  await save(ann);
-  await button(ann, "Replace with mine").click();
-  await expect.poll(drafted).toEqual({ "hosts/@0": "b", pool: "5", port: "81" });
-});
+    // Ann removes an item and changes the pool. Bob appends an item and changes the port.
+    for (const page of [ann, bob]) {
+      await button(page, "File").click();
+      await page.getByLabel("Settings file").getByText("pool: 100").waitFor();
+    }
+    await retype(ann, "{hosts: [b], pool: 5, port: 80}");
+    await retype(bob, "{hosts: [a, b, c], pool: 100, port: 81}");
+    await save(bob);
+    await expect.poll(drafted).toMatchObject({ port: "81" });
+    await save(ann);
+    await expect
+      .poll(conflicts)
+      .toEqual(["hosts/@0", "a", "b", "hosts/@1", "b", "", "hosts/@2", "c", ""]);
+    await button(ann, "Keep editing").click();
+    await deciding(ann, false, ann.getByRole("link", { name: "Keys" }));
+    await ann.waitForURL(/#\/config\/web$/u);
+    await save(ann);
+    await button(ann, "Replace with mine").click();
+    await expect.poll(drafted).toEqual({ "hosts/@0": "b", pool: "5", port: "81" });
+  },
+);
 
 test("an edit of a key outlasts another user's write and deletion", BROWSER, async () => {
   const { kv, visit } = await startTeam();
@@ -248,34 +262,38 @@ test("a tab never acts as another tab's user, and a failed log out says so", BRO
   expect(await first.getByLabel("Password").count()).toBe(0);
 });
 
-test("a frozen or dead node is not shown as healthy, and edits outlast a restart and a reload of the users", BROWSER, async () => {
-  const { server, start, visit, publish } = await startTeam();
-  const drafted = await publish("web", { pool: "1", port: "80" });
-  const [ann, bob] = [await visit("ann", "/"), await visit("bob", "/config/web")];
-  await button(bob, "Edit pool").click();
-  await bob.getByRole("textbox", { name: "pool" }).fill("2");
-  await publish("web", { pool: "1", port: "81" });
-  const healthy = ann.getByText("The only node is up.");
-  const expectUnknown = async (reason: string): Promise<void> => {
-    await ann.getByText(new RegExp(`${reason}. This is the state of \\d+ s ago`, "u")).waitFor();
-    expect(await ann.locator(".health.bad").innerText()).toContain("state is unknown");
-    expect(await ann.locator(".figures").innerText()).not.toMatch(/of 1/u);
-  };
-  await healthy.waitFor();
-  server.kill("SIGSTOP");
-  await expectUnknown("The node is not responding");
-  server.kill("SIGCONT");
-  await healthy.waitFor();
-  server.kill("SIGKILL");
-  await expectUnknown("The last update failed");
-  await server.exit;
+test(
+  "a frozen or dead node is not shown as healthy, and edits outlast a restart and a reload of the users",
+  BROWSER,
+  async () => {
+    const { server, start, visit, publish } = await startTeam();
+    const drafted = await publish("web", { pool: "1", port: "80" });
+    const [ann, bob] = [await visit("ann", "/"), await visit("bob", "/config/web")];
+    await button(bob, "Edit pool").click();
+    await bob.getByRole("textbox", { name: "pool" }).fill("2");
+    await publish("web", { pool: "1", port: "81" });
+    const healthy = ann.getByText("The only node is up.");
+    const expectUnknown = async (reason: string): Promise<void> => {
+      await ann.getByText(new RegExp(`${reason}. This is the state of \\d+ s ago`, "u")).waitFor();
+      expect(await ann.locator(".health.bad").innerText()).toContain("state is unknown");
+      expect(await ann.locator(".figures").innerText()).not.toMatch(/of 1/u);
+    };
+    await healthy.waitFor();
+    server.kill("SIGSTOP");
+    await expectUnknown("The node is not responding");
+    server.kill("SIGCONT");
+    await healthy.waitFor();
+    server.kill("SIGKILL");
+    await expectUnknown("The last update failed");
+    await server.exit;
 
-  const restarted = await start();
-  await logIn(bob, "bob");
-  restarted.kill("SIGHUP");
-  await logIn(bob, "bob");
-  // The node no longer knows the state in which the edit began.
-  await button(bob, "Save to draft").click();
-  await button(bob, "Replace with mine").click();
-  await expect.poll(drafted).toEqual({ pool: "2", port: "81" });
-});
+    const restarted = await start();
+    await logIn(bob, "bob");
+    restarted.kill("SIGHUP");
+    await logIn(bob, "bob");
+    // The node no longer knows the state in which the edit began.
+    await button(bob, "Save to draft").click();
+    await button(bob, "Replace with mine").click();
+    await expect.poll(drafted).toEqual({ pool: "2", port: "81" });
+  },
+);

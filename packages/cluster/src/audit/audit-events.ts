@@ -128,7 +128,9 @@ export function metadataEvents(
   const events: AuditEvent[] = [];
   const groupIds: string[] = [];
   const groupDetails = new Set<string>();
-  for (const { key, kind, value } of writes.filter((each) => !isTopicStep(each, heldAt(each.key)))) {
+  for (const { key, kind, value } of writes.filter(
+    (each) => !isTopicStep(each, heldAt(each.key)),
+  )) {
     const [root = "", name = ""] = key.split(/\/(.*)/su);
     if (root === TOPICS) {
       const { groups, ...entry } = parse(value);

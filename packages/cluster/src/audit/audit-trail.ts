@@ -87,7 +87,9 @@ export class AuditTrail {
     parts.leaderTasks.add(async (term) => {
       do {
         this.#noted.clear();
-        this.#unnoted.forEach(({ first, count }) => this.add(omissionOf(first, count), this.#logFailure));
+        this.#unnoted.forEach(({ first, count }) =>
+          this.add(omissionOf(first, count), this.#logFailure),
+        );
         this.#unnoted.clear();
         this.trim();
       } while (await term.sleep(Math.min(TRIM_MS, parts.retentionMs)));
@@ -100,8 +102,12 @@ export class AuditTrail {
       },
     });
     observeWrites(parts.stateMachine.tree, observer(RELEASES_PREFIX, releaseEvents));
-    const heldAt = (key: string): Buffer | undefined => valueAt(parts.stateMachine.directory, key)?.copyValue();
-    observeWrites(parts.stateMachine.directory, observer("", (writes) => metadataEvents(writes, heldAt)));
+    const heldAt = (key: string): Buffer | undefined =>
+      valueAt(parts.stateMachine.directory, key)?.copyValue();
+    observeWrites(
+      parts.stateMachine.directory,
+      observer("", (writes) => metadataEvents(writes, heldAt)),
+    );
   }
 
   /** Stores the records of a change that is proposed next. Returns an error if the change must not be proposed without them. */
@@ -168,15 +174,13 @@ export class AuditTrail {
       return;
     }
     this.#noted.set(user, noted.add(target));
-    this.add(
-report,      {
-        succeed: () => proposal.succeed(),
-        fail: (error) => {
-          noted.delete(target);
-          proposal.fail(error);
-        },
+    this.add(report, {
+      succeed: () => proposal.succeed(),
+      fail: (error) => {
+        noted.delete(target);
+        proposal.fail(error);
       },
-    );
+    });
   }
 
   /** Stores a record whose outcome is known. */

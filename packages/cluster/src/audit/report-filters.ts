@@ -52,7 +52,11 @@ export class FloodLimit {
   /** Sends a report, or counts it in a later one. */
   add(report: Report): void {
     const nowMs = performance.now();
-    const series = seriesOf(this.#series, report, () => ({ credit: BURST, atMs: nowMs, dropped: 0 }));
+    const series = seriesOf(this.#series, report, () => ({
+      credit: BURST,
+      atMs: nowMs,
+      dropped: 0,
+    }));
     series.credit = Math.min(BURST, series.credit + (nowMs - series.atMs) / REFILL_MS);
     series.atMs = nowMs;
     if (series.credit >= 1 && series.dropped === 0) {

@@ -200,7 +200,11 @@ export class Releases {
     const added = edits.map((edit) => toEntry(edit, author, timeMs));
     if (seen !== undefined) {
       const value = toRecord({ draft: withEntry(seen.draft, added).map(toEntryJson) });
-      return this.#commit(seen, ["current", "draft"], [{ op: "put", key: this.#keys.draft, value }]);
+      return this.#commit(
+        seen,
+        ["current", "draft"],
+        [{ op: "put", key: this.#keys.draft, value }],
+      );
     }
     for (;;) {
       const node = await this.#kv.get(this.#keys.draft);

@@ -75,7 +75,10 @@ export function auditPartition(
   table: CommandTable,
   topics: LocalTopics,
 ): void {
-  const add = (command: number, describe: (body: Buffer, partition: number) => Change | null): void =>
+  const add = (
+    command: number,
+    describe: (body: Buffer, partition: number) => Change | null,
+  ): void =>
     audited.add(table, command, ({ groupId }, body) => {
       const target = topics.nameOf(groupId);
       const found = describe(body, topics.find(target)?.groupIds.indexOf(groupId) ?? -1);
@@ -92,7 +95,12 @@ export function auditPartition(
   add(MqCommand.deleteQueue, (body) => deletion(`deleted the queue ${body.toString()}`));
   add(MqCommand.cancelJob, (body, partition) => {
     const job = readJobRequest(body, 0, body.length);
-    return job && deletion(`removed ${jobText({ id: Buffer.from(job.id).toString("base64") }, partition)} of ${job.queue}`);
+    return (
+      job &&
+      deletion(
+        `removed ${jobText({ id: Buffer.from(job.id).toString("base64") }, partition)} of ${job.queue}`,
+      )
+    );
   });
   add(MqCommand.removeLetters, (body, partition) => {
     const letters = lettersText(body, partition);

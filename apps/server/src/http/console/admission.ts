@@ -1,6 +1,12 @@
 import type { IncomingMessage } from "node:http";
 import { CONFIG_GROUP_ID, type OpenNode, type Permission } from "@dt/cluster";
-import { nameOf, TOPIC_SPACE, type AuditEvent, type FreshAcl, type Caller } from "@dt/cluster/internal";
+import {
+  nameOf,
+  TOPIC_SPACE,
+  type AuditEvent,
+  type FreshAcl,
+  type Caller,
+} from "@dt/cluster/internal";
 import type { AuthIdentity } from "@dt/rpc";
 import { HttpError } from "../http-error.ts";
 import type { Login } from "./session-login.ts";

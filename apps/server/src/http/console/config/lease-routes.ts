@@ -26,8 +26,14 @@ export function leaseRoutes(client: NodeClient, admission: Admission): [string, 
       const user = await admission.admit(query.request);
       const { acl, caller } = user;
       const [lease] = await client.tree.leases.list([leaseIn(query)]);
-      const response = await withHeader(query, (own) => revokeLease(client.tree, query, own, acl, caller));
-      user.record({ action: "revoke", target: lease?.keys[0] ?? "no key", detail: `lease ${query.rest}` });
+      const response = await withHeader(query, (own) =>
+        revokeLease(client.tree, query, own, acl, caller),
+      );
+      user.record({
+        action: "revoke",
+        target: lease?.keys[0] ?? "no key",
+        detail: `lease ${query.rest}`,
+      });
       return response;
     },
   };
@@ -38,7 +44,8 @@ async function showLeases(query: Query, user: Admitted, tree: KvClient): Promise
   const given = new Parameters(query.parameters);
   const find = given.text("find")?.toLowerCase() ?? "";
   given.finish();
-  const matches = (text: unknown): boolean => typeof text === "string" && text.toLowerCase().includes(find);
+  const matches = (text: unknown): boolean =>
+    typeof text === "string" && text.toLowerCase().includes(find);
   const locks = new Map<string, Map<string, Lease>>();
   const instances = new Map<string, number>();
   const leases: Lease[] = [];
@@ -68,13 +75,16 @@ async function showLeases(query: Query, user: Admitted, tree: KvClient): Promise
     }
   }
   // The name of a holder or waiter is the value of its key, so a search must also read the locks whose own name does not match.
-  const lockMap = (isNamed: boolean) => new Map([...locks].filter(([name]) => matches(name) === isNamed));
+  const lockMap = (isNamed: boolean) =>
+    new Map([...locks].filter(([name]) => matches(name) === isNamed));
   const [named, others] = [lockMap(true), lockMap(false)];
   const read = [...firstRows(named), ...firstRows(others)];
   const queues = await readEach(read, ([name, byKey]) => readLock(tree, name, byKey));
   return jsonResponse(200, {
     count,
-    locks: queues.filter(({ name, queue }) => queue.some(({ value, lease }) => [name, value, lease.id].some(matches))),
+    locks: queues.filter(({ name, queue }) =>
+      queue.some(({ value, lease }) => [name, value, lease.id].some(matches)),
+    ),
     instances: firstRows(instances).map(([namespace, records]) => ({ namespace, records })),
     leases: leases.toSorted((a, b) => ((a.keys[0] ?? "") < (b.keys[0] ?? "") ? -1 : 1)),
     hasMore: hasMore || Math.max(named.size, others.size, instances.size) > SHOWN_ROWS,

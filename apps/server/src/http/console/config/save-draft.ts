@@ -76,7 +76,8 @@ interface Keyed {
 function overlapWith(items: readonly Keyed[]): (item: Keyed) => boolean {
   const all = items.map(pathsOf);
   const [own, above] = [new Set(all.map((paths) => paths.at(-1))), new Set(all.flat())];
-  return (item) => pathsOf(item).some((path, at, { length }) => (at === length - 1 ? above : own).has(path));
+  return (item) =>
+    pathsOf(item).some((path, at, { length }) => (at === length - 1 ? above : own).has(path));
 }
 
 /** Returns a key's parents and the key. A list stands for its items, because an insertion gives them other keys. */

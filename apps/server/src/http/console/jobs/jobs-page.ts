@@ -88,7 +88,11 @@ function accessOf(mq: MqConnection, readOnly: boolean): JobAccess {
     },
     async workQueues(topics) {
       const describe = async (topic: string) =>
-        (await mq.describeQueues(topic)).map((queue) => ({ ...queue, topic, isPlaceholder: queue.queue === PLACEHOLDER_QUEUE }));
+        (await mq.describeQueues(topic)).map((queue) => ({
+          ...queue,
+          topic,
+          isPlaceholder: queue.queue === PLACEHOLDER_QUEUE,
+        }));
       return (await Promise.all(topics.map((topic) => describe(topic).catch(noneIfAbsent)))).flat();
     },
   };

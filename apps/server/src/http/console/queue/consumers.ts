@@ -53,7 +53,9 @@ export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
   return groups.map(({ group, members, classic, partitions }) => {
     const known = partitions.flatMap(({ groupId, topic, partition, offset }) => {
       const summary = summaries.get(groupId);
-      return summary === undefined ? [] : { topic, partition, lag: lagOf(offset, summary), end: summary.nextOffset };
+      return summary === undefined
+        ? []
+        : { topic, partition, lag: lagOf(offset, summary), end: summary.nextOffset };
     });
     return {
       group,

@@ -66,11 +66,7 @@ async function visibleConsumers(client: NodeClient, user: Admitted): Promise<Con
   );
 }
 
-async function showQueue(
-  query: Query,
-  client: NodeClient,
-  user: Admitted,
-): Promise<HttpResponse> {
+async function showQueue(query: Query, client: NodeClient, user: Admitted): Promise<HttpResponse> {
   const topic = takeKey(query);
   const given = new Parameters(query.parameters);
   if (topic === "") {
@@ -119,8 +115,17 @@ async function showQueue(
   const found =
     offset === null && timestampMs === null
       ? await readLatest(mq, topic, partition, earlier, SHOWN_MESSAGES)
-      : await readMessages(mq, topic, partition, start, summary.nextOffset, isWhole ? 1 : SHOWN_MESSAGES);
-  const messages = found.map((each) => show(each, isWhole && found.length === 1 ? Infinity : SHOWN_CHARACTERS));
+      : await readMessages(
+          mq,
+          topic,
+          partition,
+          start,
+          summary.nextOffset,
+          isWhole ? 1 : SHOWN_MESSAGES,
+        );
+  const messages = found.map((each) =>
+    show(each, isWhole && found.length === 1 ? Infinity : SHOWN_CHARACTERS),
+  );
   return jsonResponse(200, { ...summary, messages } satisfies Messages);
 }
 

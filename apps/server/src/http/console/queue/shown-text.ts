@@ -17,5 +17,10 @@ export function textOf(bytes: Buffer | null, maxLength: number = SHOWN_CHARACTER
 
 /** Whether `textOf` cuts these bytes. */
 export function isCut(bytes: Buffer | null, maxLength: number): boolean {
-  return bytes !== null && bytes.length > maxLength && isUtf8(bytes) && bytes.toString("utf8").length > maxLength;
+  return (
+    bytes !== null &&
+    bytes.length > maxLength &&
+    isUtf8(bytes) &&
+    bytes.toString("utf8").length > maxLength
+  );
 }
