@@ -203,7 +203,7 @@ test("each action has one record that names its object, however many nodes and p
       (await linesOf(raft))
         .filter((each) => !each.includes('"consumers"'))
         .map((each) => each.replaceAll(/anonymous: | ok| \{"partitions.*/gu, ""));
-    await expect.poll(lines, { timeout: 8000 }).toEqual(expected);
+    await expect.poll(lines).toEqual(expected);
   };
   for (let click = 0; click < 12; click++) {
     await queue.pause();
