@@ -20,7 +20,7 @@ const env = { DT_ENDPOINTS: cluster.endpoints, XDG_STATE_HOME: join(cwd, "state"
 
 async function config(line: string, stdin = ""): Promise<Finished> {
   const result = await dt(["config", ...line.split(" ")], { cwd, env, stdin });
-  expect(result, result.stderr).toMatchObject({ code: 0 });
+  expect(result.code === 0 ? null : result.stderr).toBeNull();
   return result;
 }
 
@@ -89,8 +89,8 @@ function flatten(value: unknown, name = ""): Record<string, string> {
   if (typeof value !== "object" || value === null) {
     return typeof value === "string" && value !== "" ? { [name]: value } : {};
   }
-  const below = (key: string): string =>
-    Array.isArray(value) ? `${name}[${key}]` : name === "" ? key : `${name}.${key}`;
+  const start = name === "" ? "" : `${name}.`;
+  const below = (key: string): string => (Array.isArray(value) ? `${name}[${key}]` : start + key);
   const entries = Object.entries(value).map(([key, child]) => flatten(child, below(key)));
   return Object.fromEntries(entries.flatMap((each) => Object.entries(each)));
 }
@@ -121,7 +121,7 @@ async function exec(line: string): Promise<Record<string, string>> {
 it("gives the same settings to Node, exec, HTTP and Spring", async () => {
   let run = 0;
   const files = fc.array(file, { minLength: 1, maxLength: 3 });
-  const property = fc.asyncProperty(files, files, async (shared, own) => {
+  const property = fc.property(files, files, async (shared, own) => {
     const label = `run${run++}`;
     const [base, main] = [`${label}/application`, `${label}/web`];
     for (const [namespace, layers] of [

@@ -60,6 +60,6 @@ it("gives a property the type of the value that it overrides", () => {
   const texts = Object.entries({ "db.tls": "false", "db.n": "1.10", "db.zip": "80" });
   const upper = new Map(texts.map(([key, text]) => [key, typedValue(text, "text")]));
   const merged = mergeValues([layer("db/tls=true db/n=1 db/zip=none"), upper]);
-  expect([...merged.values()].map(typeOf).toSorted()).toEqual(["text", "text", undefined]);
-  expect(typeOf(merged.get("db/tls"))).toBeUndefined();
+  const types = ["db/tls", "db/n", "db/zip"].map((key) => typeOf(merged.get(key)));
+  expect(types).toEqual([undefined, "text", "text"]);
 });
