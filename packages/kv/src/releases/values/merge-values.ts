@@ -79,7 +79,8 @@ function* override(lower: StoredValues, upper: StoredValues): Job<StoredValues> 
       addNode(below, key, null);
     } else if (!units.has(unitOf(propertyOf(key)))) {
       // Only its own spelling overrides a variable such as `no_proxy`.
-      const same = VARIABLE.test(key) ? all : isVariable(key, value) ? null : variables;
+      const others = typeOf(value) === "variable" ? null : variables;
+      const same = VARIABLE.test(key) ? all : others;
       addNode(below, key, keepType(same?.get(variableOf(key)) ?? value, value));
     }
   }
