@@ -1,20 +1,6 @@
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
-import { registerAuditCommand } from "./auth/audit-command.ts";
-import { registerAuthCommands } from "./auth/auth-commands.ts";
-import { registerBackupCommands } from "./backup/backup-commands.ts";
 import type { CliContext } from "./cli-context.ts";
-import { registerClusterCommands } from "./cluster/cluster-commands.ts";
-import { registerCompletionCommand } from "./completion/completion-command.ts";
-import { registerConfigCommands } from "./config/config-commands.ts";
-import { registerDevCommand } from "./dev/dev-command.ts";
-import { registerKvCommands } from "./kv/kv-commands.ts";
-import { registerMqCommands } from "./mq/mq-commands.ts";
-import { registerLogCommands } from "./log/log-commands.ts";
-import { registerRpcCommands } from "./rpc/rpc-commands.ts";
-import { registerServiceCommands } from "./service/service-commands.ts";
-import { registerSnapshotCommands } from "./snapshot/snapshot-commands.ts";
-import { runServer } from "@dt/server";
 import { rejectRepeats } from "./repeated-options.ts";
 import { notes } from "./help-notes.ts";
 
@@ -23,9 +9,35 @@ const EXIT_CODES =
   `5 no leader or no connection, 6 the write may have been applied.\n` +
   `DT_DEBUG=1 adds stack traces to errors.`;
 
-/** Creates the program with the commands that `argv` may need, without running any. */
+type Register = (program: Command, context: CliContext) => void;
+
+/** In the order of the help. Each command is loaded on demand, because compiling all of them would dominate a short run. */
+const COMMANDS = new Map<string, () => Promise<Register>>(
+  Object.entries({
+    dev: async () => (await import("./dev/dev-command.ts")).registerDevCommand,
+    server: async () => registerServerCommand,
+    kv: async () => (await import("./kv/kv-commands.ts")).registerKvCommands,
+    config: async () => (await import("./config/config-commands.ts")).registerConfigCommands,
+    mq: async () => (await import("./mq/mq-commands.ts")).registerMqCommands,
+    service: async () => (await import("./service/service-commands.ts")).registerServiceCommands,
+    cluster: async () => (await import("./cluster/cluster-commands.ts")).registerClusterCommands,
+    log: async () => (await import("./log/log-commands.ts")).registerLogCommands,
+    backup: async () => (await import("./backup/backup-commands.ts")).registerBackupCommands,
+    snapshot: async () =>
+      (await import("./snapshot/snapshot-commands.ts")).registerSnapshotCommands,
+    rpc: async () => (await import("./rpc/rpc-commands.ts")).registerRpcCommands,
+    auth: async () => (await import("./auth/auth-commands.ts")).registerAuthCommands,
+    audit: async () => (await import("./auth/audit-command.ts")).registerAuditCommand,
+    completion: async () =>
+      (await import("./completion/completion-command.ts")).registerCompletionCommand,
+    bench: async () => (await import("@dt/bench")).registerBenchCommands,
+    sim: async () => (await import("./sim/sim-command.ts")).registerSimCommand,
+  }),
+);
+
+/** Creates the program with the commands that these arguments may need, without running any. */
 export async function createProgram(
-  argv: readonly string[],
+  [first = ""]: readonly string[],
   context: CliContext,
 ): Promise<Command> {
   const program = new Command("dt")
@@ -42,27 +54,11 @@ export async function createProgram(
     .version(versionOfPackage(), "-V, --version", "print the version")
     .showHelpAfterError("(add --help for usage)")
     .addHelpText("after", EXIT_CODES);
-  registerDevCommand(program, context);
-  registerServerCommand(program, context);
-  registerKvCommands(program, context);
-  registerConfigCommands(program, context);
-  registerMqCommands(program, context);
-  registerServiceCommands(program, context);
-  registerClusterCommands(program, context);
-  registerLogCommands(program, context);
-  registerBackupCommands(program, context);
-  registerSnapshotCommands(program, context);
-  registerRpcCommands(program, context);
-  registerAuthCommands(program, context);
-  registerAuditCommand(program, context);
-  registerCompletionCommand(program, context);
-  if (mayMean("bench", argv)) {
-    const { registerBenchCommands } = await import("@dt/bench");
-    registerBenchCommands(program);
-  }
-  if (mayMean("sim", argv)) {
-    const { registerSimCommand } = await import("./sim/sim-command.ts");
-    registerSimCommand(program, context);
+  // Help, completion and the suggestions for a misspelt command need all commands.
+  const own = first === "completion" ? undefined : COMMANDS.get(first);
+  const all = first === "-V" || first === "--version" ? [] : COMMANDS.values();
+  for (const load of own === undefined ? all : [own]) {
+    (await load())(program, context);
   }
   adopt(program, context);
   return program;
@@ -71,11 +67,6 @@ export async function createProgram(
 function versionOfPackage(): string {
   const file = new URL("../../package.json", import.meta.url);
   return (JSON.parse(readFileSync(file, "utf8")) as { readonly version: string }).version;
-}
-
-/** The benchmarks and the simulator are large, so they are loaded only for their own commands, help and completion. */
-function mayMean(command: string, [first]: readonly string[]): boolean {
-  return first === undefined || [command, "help", "-h", "--help", "completion"].includes(first);
 }
 
 /** Makes every command, including those of other packages, use the terminal, throw instead of exiting, and reject repeated options. */
@@ -100,6 +91,7 @@ function registerServerCommand(program: Command, context: CliContext): void {
     .helpOption(false)
     .allowUnknownOption()
     .action(async (argv: string[]) => {
+      const { runServer } = await import("@dt/server");
       context.exitCode = await runServer(argv);
     });
 }

@@ -18,7 +18,6 @@ import {
   type Tree,
   type TreeProblem,
 } from "@dt/server/internal";
-import { InvalidArgumentError, Option } from "commander";
 import { CliError, fileError } from "./cli-error.ts";
 import { readFiles } from "./input.ts";
 import { printable, warn, type Terminal } from "./terminal.ts";
@@ -34,20 +33,6 @@ export interface SourceOptions {
   readonly keepsTypes?: boolean;
   /** Reads the hidden env files of a directory even if it has files of other formats. */
   readonly includeHidden?: boolean;
-}
-
-/** The `--encoding` option of the commands that read documents. */
-export function encodingOption(): Option {
-  return new Option(
-    "--encoding <name>",
-    "encoding of the files that have no byte order mark, such as windows-1252 (default: utf-8)",
-  ).argParser((name) => {
-    try {
-      return new TextDecoder(name).encoding;
-    } catch {
-      throw new InvalidArgumentError("Expected an encoding, such as windows-1252 or utf-16le.");
-    }
-  });
 }
 
 const SPREADSHEET = /\.(?:csv|tsv|xlsx?|ods)$/iu;

@@ -37,7 +37,8 @@ export {
 export { sourceOf, SpringOrder, type SpringDocument } from "./documents/spring-order.ts";
 export { type Grouping, byApplication, byProfile, stemOf } from "./documents/spring-profiles.ts";
 export { type Tree, type TreeProblem, countLeaves } from "./documents/tree.ts";
-export { TREE_FORMATS, type TreeFormat, writeTree } from "./documents/write-tree.ts";
+export { TREE_FORMATS, type TreeFormat } from "./documents/source-format.ts";
+export { writeTree } from "./documents/write-tree.ts";
 export { SERVER_PROGRAM } from "./local-cluster/node-process.ts";
 export { endsInSpace, passwordIn, passwordLogin } from "./security/password-login.ts";
 export { nodeJson } from "./http/tree/node-json.ts";

@@ -87,7 +87,7 @@ export async function withClient<T>(
   use: (client: RaftClient, endpoints: Endpoints, time: TimeLimit) => Promise<T>,
   { isRead = false, failsOnRejection = false }: CallStyle = {},
 ): Promise<T> {
-  const endpoints = resolveEndpoints(options.endpoints, context.terminal);
+  const endpoints = await resolveEndpoints(options.endpoints, context.terminal);
   const security = new RenewedSecurity(options, context.terminal);
   const rpc = {
     firstResponseTimeoutMs: FIRST_RESPONSE_MS,

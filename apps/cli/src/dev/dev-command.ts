@@ -3,7 +3,7 @@ import { InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
-import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/endpoints.ts";
+import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/local-endpoints.ts";
 import { sendCommand } from "./control-port.ts";
 import { DEV_HELP } from "./dev-commands.ts";
 import { runDev, type DevOptions } from "./run-dev.ts";

@@ -7,7 +7,7 @@ import { startCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { readClusterFile } from "@dt/server/internal";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/endpoints.ts";
+import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/local-endpoints.ts";
 import { CliExit } from "../exit-code.ts";
 import { describeFailure } from "../failure.ts";
 import { print, type Terminal } from "../terminal.ts";

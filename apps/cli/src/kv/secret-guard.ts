@@ -2,7 +2,6 @@ import { KvClient } from "@dt/kv";
 import { mayHaveSecret, recordsByNamespace, type KeyNode } from "@dt/kv/internal";
 import type { Store } from "@dt/server/internal";
 import { Option } from "commander";
-import { recordReveals } from "../auth/audit-command.ts";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import type { ConnectOptions } from "../client/connect.ts";
@@ -61,6 +60,7 @@ export class SecretGuard {
   async #record(namespaces: readonly string[]): Promise<void> {
     if (namespaces.length > 0) {
       namespaces.forEach((name) => this.#recorded.add(name));
+      const { recordReveals } = await import("../auth/audit-command.ts");
       await recordReveals(this.#context, this.#options, namespaces);
     }
   }

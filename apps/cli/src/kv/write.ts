@@ -1,16 +1,11 @@
-import { parseTxn, startReading, textOf, txnJson } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
-import { withStore, withTree, type WriteOptions } from "../client/connect.ts";
+import { withStore, type WriteOptions } from "../client/connect.ts";
 import { LastHeader } from "./last-header.ts";
-import { readValue, readInput } from "../input.ts";
-import type { KvHeader, CasExpectation, Txn, TxnResult } from "@dt/kv";
-import type { KeyNode } from "@dt/kv/internal";
+import { readValue } from "../input.ts";
+import type { KvHeader, CasExpectation } from "@dt/kv";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { CliError, usageError } from "../cli-error.ts";
-import { CliExit } from "../exit-code.ts";
-import { SecretGuard, type RevealOptions } from "./secret-guard.ts";
-import { trimKey } from "./trim-key.ts";
 
 interface CasOptions extends WriteOptions {
   readonly file?: string;
@@ -110,62 +105,4 @@ function printWrite(
     case "table":
       return print(terminal.stdout, `revision ${revision}\n`);
   }
-}
-
-/** Runs the transaction in a JSON file. */
-export async function runTxn(
-  context: CliContext,
-  file: string,
-  options: WriteOptions & RevealOptions,
-): Promise<void> {
-  const { terminal } = context;
-  const reading = startReading();
-  const text = textOf(await readInput(terminal, file), "json", reading);
-  const txn =
-    text === null
-      ? reading.problems.map(({ message }) => message).join("; ")
-      : parseTxn(Buffer.from(text));
-  if (typeof txn === "string") {
-    throw new CliError({ code: "DT_CLI_FILE", file, reason: txn });
-  }
-  const last = new LastHeader();
-  const result = await withTree(context, options, async (tree) => {
-    const done = await tree.txn(txn, last);
-    const ran = `the transaction ran its ${done.isSuccess ? "success" : "failure"} branch at revision ${done.revision}`;
-    context.advice = `${ran}, but its results could not be checked for secrets`;
-    await new SecretGuard(context, options).check(
-      tree,
-      nodesIn(txn, done),
-      `${ran}, but printing its results needs --reveal`,
-    );
-    context.advice = null;
-    return done;
-  });
-  await print(terminal.stdout, formatJson({ ...txnJson(txn, result), header: last.header }));
-  if (!result.isSuccess) {
-    context.exitCode = CliExit.compareFailed;
-  }
-}
-
-/** Returns every node in the results of a transaction. */
-function nodesIn(txn: Txn, { isSuccess, results }: Omit<TxnResult, "revision">): KeyNode[] {
-  const operations = (isSuccess ? txn.success : txn.failure) ?? [];
-  return results.flatMap((result, i): KeyNode[] => {
-    const operation = operations[i];
-    const key = operation !== undefined && "key" in operation ? trimKey(operation.key ?? "") : "";
-    switch (result.op) {
-      case "get":
-        return [[key, result.node]];
-      case "put":
-        return [[key, result.previous]];
-      case "delete":
-        return result.previous.map((entry) => [entry.key, entry.node]);
-      case "list":
-        return result.entries.map((entry) => [entry.key, entry.node]);
-      case "txn":
-        return nodesIn(operation?.op === "txn" ? operation : {}, result);
-      case "mkdir":
-        return [];
-    }
-  });
 }

@@ -175,8 +175,8 @@ async function call(
 ): Promise<void> {
   const { terminal } = context;
   const { shard, group: groupId, timeout: timeoutMs } = options;
-  const endpoints = resolveEndpoints(options.endpoints, terminal)
-    .addresses.map(formatAddress)
+  const endpoints = (await resolveEndpoints(options.endpoints, terminal)).addresses
+    .map(formatAddress)
     .join();
   type Unknown = Service<Record<string, Method<unknown, unknown, "read">>>;
   await using client = await connect<Unknown>(name, endpoints, {

@@ -3,6 +3,10 @@ import { basename } from "node:path";
 export const SOURCE_FORMATS = ["yaml", "json", "toml", "properties", "env"] as const;
 export type SourceFormat = (typeof SOURCE_FORMATS)[number];
 
+/** The formats that dt also writes. */
+export const TREE_FORMATS = ["yaml", "json"] as const;
+export type TreeFormat = (typeof TREE_FORMATS)[number];
+
 const BY_EXTENSION: ReadonlyMap<string, SourceFormat> = new Map([
   ["yaml", "yaml"],
   ["yml", "yaml"],

@@ -1,5 +1,6 @@
 import { escapeUnseen, keyText, plainText } from "@dt/kv/internal";
 import { writeYaml } from "./write-yaml.ts";
+import type { TreeFormat } from "./source-format.ts";
 import { tooDeep } from "./too-deep.ts";
 import { toJsonKey, toJsonTag } from "./json-tags.ts";
 import { isTreeList, isTreeMap, type Tree, type TreeProblem, type TreeMap } from "./tree.ts";
@@ -58,9 +59,6 @@ function enclose(open: string, parts: readonly string[], close: string, margin: 
   const inner = margin + INDENT;
   return `${open}\n${inner}${parts.join(`,\n${inner}`)}\n${margin}${close}`;
 }
-
-export const TREE_FORMATS = ["yaml", "json"] as const;
-export type TreeFormat = (typeof TREE_FORMATS)[number];
 
 /**
  * Serializes a document. Reports unrepresentable values and excessive nesting in `problems`. A document that is a

@@ -9,7 +9,8 @@ import { toValues } from "../../../documents/release-values.ts";
 import { formatOfFile } from "../../../documents/source-format.ts";
 import { byProfile } from "../../../documents/spring-profiles.ts";
 import { isTreeList, isTreeMap } from "../../../documents/tree.ts";
-import { writeTree, type TreeFormat } from "../../../documents/write-tree.ts";
+import type { TreeFormat } from "../../../documents/source-format.ts";
+import { writeTree } from "../../../documents/write-tree.ts";
 
 export interface WriteJob {
   readonly values: PackedValues;
