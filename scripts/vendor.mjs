@@ -12,7 +12,7 @@ if (names.length === 0 || names.some((name) => !LIBRARIES.includes(name))) {
   console.error(`usage: npm run vendor PROJECT LIBRARY...\nlibraries: ${LIBRARIES.join(", ")}`);
   process.exitCode = 2;
 } else if (statSync(project, { throwIfNoEntry: false })?.isDirectory()) {
-  vendor(join(project, "vendor"));
+  await vendor(join(project, "vendor"));
 } else {
   console.error(`${project} is not a directory`);
   process.exitCode = 2;
@@ -22,14 +22,14 @@ if (names.length === 0 || names.some((name) => !LIBRARIES.includes(name))) {
  * Also replaces the libraries that the directory already has, so that their versions match.
  * @param {string} output
  */
-function vendor(output) {
+async function vendor(output) {
   mkdirSync(output, { recursive: true });
   const libraryOf = (file) => /^dt-(.+)-\d+\.\d+\.\d+\.tgz$/u.exec(file)?.[1];
   const old = readdirSync(output).filter((file) => LIBRARIES.includes(libraryOf(file)));
   const scratch = mkdtempSync(join(tmpdir(), "dt-vendor-"));
   try {
     const all = withDependencies([...names, ...old.map((file) => libraryOf(file))]);
-    const files = all.map((name) => packLibrary(name, output, scratch, true));
+    const files = await Array.fromAsync(all, (name) => packLibrary(name, output, scratch, true));
     old.filter((file) => !files.includes(file)).forEach((file) => rmSync(join(output, file)));
     console.log(`${files.join("\n")}\nIn ${project}, run: npm install ./vendor/dt-*.tgz`);
   } finally {

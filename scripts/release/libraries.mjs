@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
+import { bundleLibrary } from "../bundle/libraries.mjs";
 import { readManifest, root } from "../workspaces.mjs";
 import { archive } from "./archive.mjs";
 import { stageLibraryManual } from "./manual.mjs";
@@ -36,7 +37,7 @@ export function withDependencies(names) {
  * @param {string} scratch
  * @param {boolean} isVendored The project installs the tarballs of its dependencies too.
  */
-export function packLibrary(name, output, scratch, isVendored = false) {
+export async function packLibrary(name, output, scratch, isVendored = false) {
   const staged = join(scratch, name, "package");
   const packed = join(scratch, `${name}.tgz`);
   fs.mkdirSync(dirname(staged));
@@ -45,6 +46,7 @@ export function packLibrary(name, output, scratch, isVendored = false) {
   stageLibraryManual(staged, name);
 
   const manifest = readManifest(staged);
+  await bundleLibrary(staged, manifest);
   // pnpm fetches a dependency from the registry even if the project has its tarball. No package manager fetches an optional peer.
   for (const each of isVendored ? ownDependencies(manifest) : []) {
     (manifest.peerDependencies ??= {})[each] = manifest.dependencies[each];

@@ -39,7 +39,9 @@ try {
   stageChart(join(scratch, "dt"));
   archive(join(scratch, "dt"), join(output, `dt-chart-${version}.tgz`));
 
-  LIBRARIES.forEach((name) => packLibrary(name, output, scratch));
+  for (const name of LIBRARIES) {
+    await packLibrary(name, output, scratch);
+  }
   writeChecksums();
 } finally {
   rmSync(scratch, { recursive: true, force: true });
