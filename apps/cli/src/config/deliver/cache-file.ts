@@ -45,7 +45,8 @@ export async function openCache(
   }
   const file = resolve(cwd, path);
   // The clusters of `dt dev` in different directories have the same addresses.
-  const addresses = endpoints === undefined ? [] : resolveEndpoints(endpoints, terminal).addresses;
+  const addresses =
+    endpoints === undefined ? [] : (await resolveEndpoints(endpoints, terminal)).addresses;
   const origin = {
     endpoints: [...new Set(addresses.map(({ host, port }) => `${host.toLowerCase()}:${port}`))],
     instance: JSON.stringify(instance),
