@@ -12,7 +12,9 @@ async function read(input: Buffer, chunkBytes: number): Promise<string[]> {
     input.subarray(at * chunkBytes, (at + 1) * chunkBytes),
   );
   const lines: string[] = [];
-  for await (const { number, bytes } of readLines(Readable.from(chunks))) {
+  for (const { number, bytes } of (
+    await Array.fromAsync(readLines(Readable.from(chunks)))
+  ).flat()) {
     lines.push(`${number}:${bytes.toString()}`);
   }
   return lines;

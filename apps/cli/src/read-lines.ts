@@ -11,13 +11,14 @@ export interface Line {
 const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 
-/** Yields the lines as they arrive. Input with a UTF-16 byte order mark is converted to UTF-8, and other bytes are unchanged. */
-export async function* readLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<Line> {
+/** Yields the lines that each chunk completes. Input with a UTF-16 byte order mark is converted to UTF-8, and other bytes are unchanged. */
+export async function* readLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<Line[]> {
   let number = 1;
   /** The parts of the unfinished line. */
   let parts: Buffer[] = [];
   let size = 0;
   for await (const chunk of toUtf8(chunks)) {
+    const lines: Line[] = [];
     for (let start = 0; start < chunk.length;) {
       const at = chunk.indexOf(NEWLINE, start);
       const part = chunk.subarray(start, at < 0 ? chunk.length : at);
@@ -36,13 +37,14 @@ export async function* readLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<
       }
       size = 0;
       start = at + 1;
-      yield { number: number++, bytes: trim(line) };
+      lines.push({ number: number++, bytes: trim(line) });
     }
+    yield lines;
   }
   // A byte order mark alone is no line.
   const bytes = trim(Buffer.concat(parts));
   if (bytes.length > 0) {
-    yield { number, bytes };
+    yield [{ number, bytes }];
   }
 }
 
@@ -83,5 +85,6 @@ function decode(decoder: TextDecoder, chunk?: Buffer): Buffer {
 /** Concatenated files have a byte order mark on later lines too. */
 function trim(line: Buffer): Buffer {
   const hasMark = line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf;
-  return line.subarray(hasMark ? 3 : 0, line.at(-1) === CARRIAGE_RETURN ? -1 : undefined);
+  const hasReturn = line[line.length - 1] === CARRIAGE_RETURN;
+  return hasMark || hasReturn ? line.subarray(hasMark ? 3 : 0, hasReturn ? -1 : undefined) : line;
 }

@@ -60,8 +60,10 @@ async function readPassword(terminal: Terminal, user: string, file: string): Pro
     }
     return password;
   }
-  for await (const { bytes } of readLines(chunksOf(terminal, file))) {
-    return passwordIn(bytes.toString());
+  for await (const [first] of readLines(chunksOf(terminal, file))) {
+    if (first !== undefined) {
+      return passwordIn(first.bytes.toString());
+    }
   }
   return "";
 }

@@ -1,13 +1,13 @@
 import { join, relative } from "node:path";
+import type { HostPort } from "@dt/cluster";
 import { readClusterFile } from "@dt/server/internal";
-import type { Endpoints } from "./endpoints.ts";
 
 export const DEFAULT_DATA_DIR = ".dt-data";
 export const DEFAULT_BASE_PORT = 7001;
 const DEFAULT_NODE_COUNT = 3;
 
 /** The addresses of the cluster that `dt dev` runs in `cwd`. */
-export function localEndpoints(cwd: string): Endpoints {
+export function localEndpoints(cwd: string): { addresses: readonly HostPort[]; from: string } {
   const directory = join(cwd, DEFAULT_DATA_DIR);
   const cluster = readClusterFile(directory);
   if (cluster !== null) {

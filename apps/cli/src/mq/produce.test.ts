@@ -17,8 +17,8 @@ it("reports an unknown outcome in preference to a later invalid line", async () 
       return Promise.reject(unknown);
     },
   };
-  async function* input(): AsyncGenerator<Message> {
-    yield { value: "good" };
+  async function* input(): AsyncGenerator<{ message: Message }[]> {
+    yield [{ message: { value: "good" } }];
     await sent.promise;
     throw new CliError({
       code: "DT_CLI_USAGE",

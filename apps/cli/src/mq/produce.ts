@@ -7,7 +7,7 @@ import { isCallError } from "../failure.ts";
 import { chunksOf, readInput } from "../input.ts";
 import { printOutput } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
-import { readLines } from "../read-lines.ts";
+import { readLines, type Line } from "../read-lines.ts";
 import type { Terminal } from "../terminal.ts";
 import { parseMessage } from "./parse-message.ts";
 import { withMq } from "./with-mq.ts";
@@ -39,9 +39,13 @@ const SMALL_BYTES = 512;
 const SOON_MS = 1_800_000;
 
 /** A message, and the number of the input line that it came from. */
-export interface InputMessage extends Message {
+interface InputMessage {
+  readonly message: Message;
   readonly line?: number;
 }
+
+/** The messages of each chunk of the input. An invalid line throws in its turn. */
+type Source = Iterable<Iterable<InputMessage>> | AsyncIterable<Iterable<InputMessage>>;
 
 export async function produce(
   context: CliContext,
@@ -55,15 +59,19 @@ export async function produce(
   const { key, header, partition, compression, timeout: timeoutMs } = options;
   const given = definedFields({ key, partition });
   const job = definedFields({ delayMs: options.delay, tag: options.tag, id: options.id });
+  const hasFields = Object.keys({ ...given, ...header }).length > 0;
+  const isJob = Object.keys(job).length > 0;
   const finish = (message: Message): Message => {
-    const whole = { ...message, ...given, headers: { ...message.headers, ...header } };
-    return Object.keys(job).length === 0 ? whole : asJob(whole, job);
+    const whole = hasFields
+      ? { ...message, ...given, headers: { ...message.headers, ...header } }
+      : message;
+    return isJob ? asJob(whole, job) : whole;
   };
   const messages =
     values.length > 0
-      ? values.map((value) => ({ value }))
+      ? [values.map((value) => ({ message: { value } }))]
       : readMessages(context.terminal, options);
-  const source = options.id === undefined ? messages : await atMostOne(messages);
+  const source = options.id === undefined ? messages : [await atMostOne(messages)];
   const runs = await withMq(context, options, false, async (mq) => {
     await using producer = mq.producer({ compression, timeoutMs });
     const progress = startCount(context.terminal.stderr, "messages");
@@ -78,12 +86,11 @@ export async function produce(
 }
 
 /** Reads the input before anything is sent, because queues would run only the first of several messages with one id. */
-async function atMostOne(
-  source: Iterable<InputMessage> | AsyncIterable<InputMessage>,
-): Promise<InputMessage[]> {
+async function atMostOne(source: Source): Promise<InputMessage[]> {
   const messages: InputMessage[] = [];
-  for await (const message of source) {
-    if (messages.push(message) > 1) {
+  for await (const inputs of source) {
+    messages.push(...Iterator.from(inputs).take(2));
+    if (messages.length > 1) {
       throw usageError(
         "--id identifies one message, but the input has several; no messages are stored",
       );
@@ -106,7 +113,7 @@ function describe(runs: readonly StoredRun[], count: number): string {
 export async function sendAll(
   producer: Producer,
   topic: string,
-  source: Iterable<InputMessage> | AsyncIterable<InputMessage>,
+  source: Source,
   finish: (message: Message) => Message,
   progress: Progress,
 ): Promise<StoredRun[]> {
@@ -145,8 +152,8 @@ export async function sendAll(
   const isUntried = untriedCheck();
   /** The line of a message that failed while no other was in flight. */
   let failedLine: number | undefined;
-  try {
-    for await (const { line, ...input } of source) {
+  const sendEach = async (inputs: Iterable<InputMessage>): Promise<void> => {
+    for (const { message: input, line } of inputs) {
       const message = finish(input);
       if (isUntried(message)) {
         await settleAll();
@@ -165,6 +172,14 @@ export async function sendAll(
       while (sending.length >= CHUNKS) {
         await settleOne();
       }
+      if (failures.length > 0) {
+        return;
+      }
+    }
+  };
+  try {
+    for await (const inputs of source) {
+      await sendEach(inputs);
       if (failures.length > 0) {
         break;
       }
@@ -213,13 +228,15 @@ export async function sendAll(
 function untriedCheck(): (message: Message) => boolean {
   const partitions = new Set<number | undefined>([undefined, 0]);
   let largest = SMALL_BYTES;
-  return ({ key, value, headers = {}, partition, timestampMs = 0 }) => {
-    let bytes = 0;
-    for (const field of [key, value, ...Object.entries(headers).flat()]) {
-      bytes += Buffer.byteLength(field ?? "");
+  return ({ key, value, headers, partition, timestampMs = 0 }) => {
+    let bytes = Buffer.byteLength(key ?? "") + Buffer.byteLength(value ?? "");
+    for (const name in headers) {
+      bytes += Buffer.byteLength(name) + Buffer.byteLength(headers[name] ?? "");
     }
     const isUntried =
-      bytes > largest || !partitions.has(partition) || timestampMs > Date.now() + SOON_MS;
+      bytes > largest ||
+      !partitions.has(partition) ||
+      (timestampMs > 0 && timestampMs > Date.now() + SOON_MS);
     largest = Math.max(largest, bytes);
     partitions.add(partition);
     return isUntried;
@@ -229,18 +246,23 @@ function untriedCheck(): (message: Message) => boolean {
 async function* readMessages(
   terminal: Terminal,
   { file = "-", format, skipEmptyLines }: ProduceOptions,
-): AsyncGenerator<InputMessage> {
+): AsyncGenerator<Iterable<InputMessage>> {
   if (format === "whole") {
-    yield { value: await readInput(terminal, file) };
+    yield [{ message: { value: await readInput(terminal, file) } }];
     return;
   }
-  for await (const line of readLines(chunksOf(terminal, file))) {
-    if (skipEmptyLines && line.bytes.length === 0) {
-      continue;
+  function* parse(lines: readonly Line[]): Generator<InputMessage> {
+    for (const line of lines) {
+      if (skipEmptyLines && line.bytes.length === 0) {
+        continue;
+      }
+      const message = format === "lines" ? { value: line.bytes } : parseMessage(line);
+      if (message !== null) {
+        yield { message, line: line.number };
+      }
     }
-    const message = format === "lines" ? { value: line.bytes } : parseMessage(line);
-    if (message !== null) {
-      yield { ...message, line: line.number };
-    }
+  }
+  for await (const lines of readLines(chunksOf(terminal, file))) {
+    yield parse(lines);
   }
 }
