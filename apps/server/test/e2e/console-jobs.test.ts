@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { connect, UnrecoverableError, type MqConnection } from "@dt/mq";
-import { startBroker } from "@dt/mq/broker";
+import { startBroker, TopicAdmin } from "@dt/mq/broker";
 import { needs, TIMEOUT_MS } from "@dt/test-kit";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
@@ -229,5 +229,30 @@ test(
     expect(await resume(port, { ...own, Host: "other.example" })).toBe(421);
     expect(await queue.status()).toMatchObject({ isPaused: true });
     expect(await resume(port, { ...own, Host: "admin.example" })).toBe(200);
+  },
+);
+
+test(
+  "a queue with any name has a page, whose tabs remain if its dead-letter topic is deleted",
+  BROWSER,
+  async () => {
+    const cluster = await scratchCluster({ nodeCount: 1, http: true });
+    await using mq = await connect(cluster.endpoints, { timeoutMs: TIMEOUT_MS });
+    await mq.createTopic("pay");
+    await mq.createTopic("pay-dead");
+    const worker = mq.worker("(eu) pay", "pay", { deadLetterTopic: "pay-dead" });
+    const running = worker.run(() => {});
+    const queue = mq.topic("pay").queue("(eu) pay");
+    await expect.poll(() => queue.status()).toMatchObject({ deadLetterTopic: "pay-dead" });
+    await worker.close();
+    await running;
+    await new TopicAdmin(mq.raft).delete("pay-dead");
+    const page = await scratchPage();
+    await page.goto(consoleAddress(cluster, "/jobs"));
+    await page.getByRole("link", { name: "(eu) pay" }).click();
+    await page.getByRole("button", { name: /^dead/u }).click();
+    await page.getByRole("alert").getByText("DT_MQ_TOPIC_UNKNOWN").waitFor();
+    await page.getByRole("button", { name: /^waiting/u }).click();
+    await page.getByText("No waiting jobs.").waitFor();
   },
 );

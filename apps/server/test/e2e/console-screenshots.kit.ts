@@ -43,6 +43,8 @@ const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] }
 try {
   const page = await browser.newPage({ viewport: SIZE });
   page.setDefaultTimeout(TIMEOUT_MS);
+  // The editor's picture leaves unsaved text.
+  page.on("dialog", (dialog) => void dialog.accept());
   await takeForReview(page, "empty", ["keys", "config", "queue", "locks", "jobs", "services"]);
   await publishSettings();
   await rollOut();

@@ -58,7 +58,7 @@ async function startTeam() {
     kv,
     address,
     /** Logs in with a browser profile of the user's own. */
-    async visit(user: string, place: string): Promise<Page> {
+    visit: async (user: string, place: string): Promise<Page> => {
       browser ??= await chromium.launch({ executablePath: CHROMIUM ?? "", args: ["--no-sandbox"] });
       const context = await browser.newContext();
       onTestFinished(() => context.close());
@@ -68,7 +68,7 @@ async function startTeam() {
       await logIn(page, user);
       return page;
     },
-    async publish(name: string, values: Record<string, string>, secrets: string[] = []) {
+    publish: async (name: string, values: Record<string, string>, secrets: string[] = []) => {
       const releases = new Releases(kv, name);
       const stored = Object.entries(values).map(([key, text]) => [key, Buffer.from(text)] as const);
       await releases.replace(await releases.state(), new Map(stored), { author: "ci", secrets });

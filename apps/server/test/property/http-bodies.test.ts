@@ -20,7 +20,11 @@ const TXN = JSON.stringify({
   ],
   failure: [{ op: "delete", prefix: "a" }],
 });
-const ACTION = JSON.stringify({ action: "edit", edits: [{ op: "put", key: "a", value: "b" }] });
+const ACTION = JSON.stringify({
+  action: "edit",
+  seen: "0.0.0",
+  edits: [{ op: "put", key: "a", value: "b" }],
+});
 
 /** Random bytes, random JSON, and a valid text in which one token is replaced or repeated. */
 function bodies(valid: string): fc.Arbitrary<Buffer> {

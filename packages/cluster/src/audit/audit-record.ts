@@ -74,6 +74,9 @@ export interface AuditRecord extends AuditEvent {
   readonly outcome: "ok" | "rejected" | "unknown";
 }
 
+/** A record of a command that another part of the cluster has run. */
+export type Report = Omit<AuditRecord, "timeMs">;
+
 /** Selects records. `user` matches a login with or without its kind, and `target` matches the start of a target. */
 export interface AuditFilter {
   readonly user?: string | undefined;

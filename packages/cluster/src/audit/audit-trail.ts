@@ -29,7 +29,7 @@ import { nameOf } from "../acl/acl-guard.ts";
 import type { LeaderTasks } from "../node/leader-tasks.ts";
 import { onBehalfOf } from "../node/node-client.ts";
 import { metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
-import { AUDIT, type AuditEvent, auditKey, type AuditRecord } from "./audit-record.ts";
+import { AUDIT, type AuditEvent, auditKey, type AuditRecord, type Report } from "./audit-record.ts";
 import { omissionOf } from "./report-filters.ts";
 
 const MAX_RECORDS = 100_000;
@@ -41,9 +41,6 @@ const MAX_NOTES = 100;
 const TRIM_RECORDS = 1000;
 const TRIM_MS = 600_000;
 const IGNORE: OnOutcome = () => {};
-
-/** A record of a command that another part of the cluster has run. */
-export type Report = Omit<AuditRecord, "timeMs">;
 
 type Caller = Pick<AuditRecord, "user" | "address">;
 

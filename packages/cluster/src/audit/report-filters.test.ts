@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { Report } from "./audit-trail.ts";
+import type { Report } from "./audit-record.ts";
 import { ActionParts, FloodLimit } from "./report-filters.ts";
 
 function reportOf(detail: string): Report {

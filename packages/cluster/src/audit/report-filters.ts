@@ -1,4 +1,4 @@
-import type { Report } from "./audit-trail.ts";
+import type { Report } from "./audit-record.ts";
 
 /** The parts of one action arrive within this time of each other. */
 const PART_MS = 10_000;
