@@ -80,7 +80,7 @@ function optionsFor(element: HTMLElement, unit: string, lines: readonly Line[]):
     series: [
       {
         label: "",
-        value: (_plot: uPlot, time: number | null) => (time === null ? "now" : clockOf(time)),
+        value: (_plot: uPlot, time: number | null) => (time === null ? "latest" : clockOf(time)),
       },
       ...lines.map(({ label, color: stroke }) => ({
         label,
