@@ -118,6 +118,16 @@ function fstatSync(descriptor: number, options?: Options): object {
   return descriptor === STDOUT ? { isFile: () => true } : statOf(opened(descriptor).node, options);
 }
 
+const positions = new WeakMap<OpenFile, number>();
+
+/** Continues where the last call ended. Like `readFileSync`, it has no faults. */
+function readSync(descriptor: number, into: Buffer): number {
+  const position = positions.get(opened(descriptor)) ?? 0;
+  const count = inodeOf(descriptor).content().copy(into, 0, position);
+  positions.set(opened(descriptor), position + count);
+  return count;
+}
+
 function readFileSync(path: string | URL, encoding?: BufferEncoding): Buffer | string {
   // The product reads its own manifests by URL.
   const content =
@@ -230,6 +240,7 @@ export const FS: object = {
   mkdirSync,
   openSync,
   readFileSync,
+  readSync,
   rmSync,
   statSync,
   writeFileSync,
