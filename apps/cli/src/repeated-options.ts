@@ -4,16 +4,15 @@ import type { Command, Option } from "commander";
 /** The parser of an option that adds each value to the earlier ones. */
 export type Collector<T> = (text: string, before?: T) => T;
 
-const collectors = new WeakSet<object>();
+const REPEATABLE = Symbol("repeatable");
 
 /** Allows the options with this parser to be repeated. */
 export function repeatable<T>(collect: Collector<T>): Collector<T> {
-  collectors.add(collect);
-  return collect;
+  return Object.assign(collect, { [REPEATABLE]: true });
 }
 
 export function isRepeatable({ parseArg, variadic }: Option): boolean {
-  return variadic || (parseArg !== undefined && collectors.has(parseArg));
+  return variadic || (parseArg !== undefined && REPEATABLE in parseArg);
 }
 
 /** Makes the second use of any other option of the command an error. `--x` and `--no-x` are one option. */
