@@ -190,6 +190,28 @@ test("a group without leader epochs gets every message that is sent after a rest
   await expect.poll(() => seen).toEqual(new Set(["kept", "lost", "new 1", "new 2"]));
 });
 
+test("a group whose first commit is lost gets every message that is sent after a restore", async () => {
+  const { kafka, send, save, restore } = await start();
+  const consumer = kafka.consumer({
+    groupId: "g",
+    heartbeatInterval: 100,
+    maxWaitTimeInMs: 100,
+    retry: { retries: 200, maxRetryTime: 300 },
+  });
+  onTestFinished(() => consumer.disconnect());
+  const seen = new Set<string>();
+  let fetches = 0;
+  consumer.on(consumer.events.FETCH, () => fetches++);
+  await consumer.subscribe({ topic: "t" });
+  await consumer.run({ eachMessage: async ({ message }) => void seen.add(String(message.value)) });
+  await until(() => fetches > 0);
+  await save();
+  await send("lost");
+  await until(() => seen.size === 1);
+  await restore("new 1", "new 2");
+  await expect.poll(() => seen).toEqual(new Set(["lost", "new 1", "new 2"]));
+});
+
 test("an idempotent producer continues after the loss of its last batch", async () => {
   const { kafka, save, restore } = await start();
   const producer = kafka.producer({ idempotent: true });

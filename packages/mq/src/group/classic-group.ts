@@ -29,6 +29,8 @@ export interface ClassicGeneration {
   readonly protocol: string;
   readonly leaderId: string;
   readonly members: readonly (ClassicMember & { readonly assignment: string })[];
+  /** When the coordinator stored it. Absent in the entries of 0.6.0. */
+  readonly storedMs?: number;
 }
 
 /** Error codes of the Kafka protocol. */

@@ -1,9 +1,13 @@
 import { endOfHistory, historyTermOf, type Histories } from "../history.ts";
 import type { TopicSource } from "../server/topic-commands.ts";
-import { readPartitionName, type PartitionName } from "./assign.ts";
+import { partitionName, readPartitionName, type PartitionName } from "./assign.ts";
 import type { ConsumerGroup, GroupPosition } from "./consumer-group.ts";
+import { subscribedTopics } from "./subscription.ts";
 
 type Position = readonly [PartitionName, GroupPosition];
+
+/** Clients of earlier versions ignore `isLost`, and need this metadata for `latest`: see `GroupStart`. */
+export const LOST_POSITION: GroupPosition = { offset: 0, metadata: "dt-latest:0", isLost: true };
 
 /** Carries the committed offsets of a coordinator's groups into the current histories of their partitions. */
 export class OffsetRewinder {
@@ -61,10 +65,32 @@ export class OffsetRewinder {
       const current = this.current(name, position);
       return current === position ? [] : [[name, current]];
     });
+    due.push(...this.#uncommitted(group, histories));
     if (due.length === 0) {
       this.#checked.set(group, { histories, version });
     }
     return due;
+  }
+
+  /** A Kafka consumer commits no start position, so its position in an earlier history is unknown until its first commit. */
+  *#uncommitted(
+    { classic, positions, usedMs }: ConsumerGroup,
+    all: ReadonlyMap<number, Histories>,
+  ): Generator<Position> {
+    const topics = classic?.members.flatMap((each) => subscribedTopics(classic.protocolType, each));
+    for (const topic of new Set(topics)) {
+      for (const [partition, groupId] of this.#topics.find(topic)?.groupIds.entries() ?? []) {
+        const name = partitionName(topic, partition);
+        const history = all.get(groupId)?.at(-1);
+        if (
+          history &&
+          history.timestampMs > (classic?.storedMs ?? usedMs) &&
+          !positions.has(name)
+        ) {
+          yield [name, { ...LOST_POSITION, groupId, historyTerm: history.term }];
+        }
+      }
+    }
   }
 
   #historiesOf(name: PartitionName, position: GroupPosition): Histories {
