@@ -173,6 +173,24 @@ it("gives a schema the spelling that it names, and no other", async () => {
   });
 });
 
+it("keeps the structure and the types of YAML, before or after a properties file", async () => {
+  const files = {
+    "flat.properties": "db.host=a\ndb.pool=1\nhosts[0]=a\nhosts[1]=b\ndebug=false\nport=2",
+    "nested.yaml": "db: {host: b}\nhosts: [c]\ndebug: true\nport: 1",
+  };
+  Object.entries(files).forEach(([name, content]) => writeFileSync(join(cwd, name), content));
+  await config("publish yaml-last --from flat.properties --from nested.yaml");
+  await config("publish yaml-first --from nested.yaml --from flat.properties");
+  expect(
+    [await http("config/yaml-last"), await http("config/yaml-first")].map((text) =>
+      JSON.parse(text),
+    ),
+  ).toEqual([
+    { db: { host: "b", pool: "1" }, hosts: ["c"], debug: true, port: 1 },
+    { db: { host: "a", pool: "1" }, hosts: ["a", "b"], debug: false, port: 2 },
+  ]);
+});
+
 it("keeps the order of two spellings in the cache", async () => {
   await config("publish edited --from - --format properties", "db.host=old");
   await config("draft edited db/host=new");

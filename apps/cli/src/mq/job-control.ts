@@ -124,7 +124,7 @@ export function registerJobControl(job: Command, context: CliContext): void {
             ))
           ) {
             throw noJob(
-              `job ${JSON.stringify(text)} is ${method === "cancel" ? "" : "running, "}finished or unknown`,
+              `job ${JSON.stringify(text)} is ${method === "cancel" ? "" : "running, "}finished or unknown${at === undefined ? "; for a position, pass --at" : ""}`,
             );
           }
           await printOutput(

@@ -15,7 +15,6 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
             <th class="number" title="All unfinished jobs">
               Depth
             </th>
-            <th class="number extra">Delayed</th>
             <th class="number">Running</th>
             <th class="number extra">Retrying</th>
             <th class="number">Failed</th>
@@ -51,7 +50,6 @@ export function WorkQueues({ queues }: Pick<JobsOverview, "queues">) {
                 ) : null}
               </td>
               <Count of={left + open} />
-              <Count of={counts.delayed} style="extra" />
               <Count of={counts.running} />
               <Count of={counts.retrying} style="extra" />
               <Count of={counts.failed} style={counts.failed > 0 ? "alarm" : ""} />

@@ -1,4 +1,4 @@
-import { overlayLayers } from "@dt/kv/internal";
+import { keepType, overlayLayers } from "@dt/kv/internal";
 import { isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 /** Merges one or more documents by `overlayLayers`. `onReplaced` receives each overridden path, and the index of the document that overrides it. */
@@ -10,6 +10,11 @@ export function overlay(
     sectionOf: (tree) => (isTreeMap(tree) ? tree : null),
     toSection: (map) => map,
     isBlank: (tree) => tree === null,
+    replace(earlier, later) {
+      const isTyped = typeof earlier === "number" || typeof earlier === "boolean";
+      const old = isTyped ? Buffer.from(String(earlier)) : earlier;
+      return Buffer.isBuffer(later) && Buffer.isBuffer(old) ? keepType(later, old) : later;
+    },
     onReplaced: (path, index) => onReplaced(path.map(String).join("/"), index),
   });
 }

@@ -5,6 +5,8 @@ export interface LayerRules<K, T> {
   toSection(entries: Map<K, T>): T;
   /** Whether the node is a null from a file. YAML reads a section whose lines are all commented out as one. */
   isBlank(node: T): boolean;
+  /** Returns what takes the place of `earlier`. Default: `later`. */
+  replace?(earlier: T, later: T): T;
   /** Receives each path at which a layer replaces a node, and the index of that layer. */
   onReplaced?(path: readonly K[], layer: number): void;
 }
@@ -23,7 +25,7 @@ export function overlayLayers<K, T>(layers: readonly T[], rules: LayerRules<K, T
     for (const [i, [node, layer]] of nodes.entries()) {
       const section = rules.sectionOf(node);
       if (sections.length === 0 || (section === null && !rules.isBlank(node))) {
-        [winner, sections] = [node, []];
+        [winner, sections] = [rules.replace?.(winner, node) ?? node, []];
         if (i > 0) {
           rules.onReplaced?.(path, layer);
         }

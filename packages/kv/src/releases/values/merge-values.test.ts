@@ -46,7 +46,7 @@ it.each([
   ["a blank keeps flat paths", ["db.host=a", "db"], "db/host=a"],
   ["a blank gives way in its own release", ["db db.host=a"], "db/host=a"],
   ["an edited null replaces a section", ["db/host=a", "db=null"], "db=null"],
-  ["the later spelling of a release wins", ["db.n=~1 db.x=1 db/n=2"], "db.n=2 db.x=1"],
+  ["the later spelling of a release wins", ["db.n=~1 db.x=1 db/n=2"], "db/n=2 db/x=1"],
   ["without a record, the flatter spelling wins", ["db.n=1 db/n=2"], "db/n=1"],
   ["a variable overrides its setting", ["db/max-n=1", "DB_MAX_N=2"], "DB_MAX_N=2 db/max-n=2"],
   ["a setting overrides its variable", ["DB_N=1", "db.n=2"], "DB_N=2 db.n=2"],

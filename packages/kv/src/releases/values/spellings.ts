@@ -24,7 +24,7 @@ function isFlatPath(key: string, value: Buffer | null): boolean {
   return !isSection && typeOf(value) !== "variable" && PATH.test(nameOf(head));
 }
 
-/** Of two spellings in one release, the first keeps its key and takes the value of the later one. An overridden list is dropped. */
+/** Of two spellings in one release, the more nested one remains, with the value of the later one. An overridden list is dropped. */
 export function withLastSpellings(values: StoredValues): StoredValues {
   const isLost = (value: Buffer | null): boolean => overridersOf(value).includes("");
   const lost = new Set(
@@ -33,18 +33,16 @@ export function withLastSpellings(values: StoredValues): StoredValues {
   if (lost.size === 0) {
     return values;
   }
-  const winners = new Map(
-    [...values].flatMap(([key, value]) =>
-      value === null || isLost(value) ? [] : [[propertyOf(key), value] as const],
-    ),
-  );
+  const settings = Map.groupBy(values, ([key]) => propertyOf(key));
   return new Map(
-    [...values].flatMap(([key, value]): [string, Buffer | null][] => {
-      if (value === null || !lost.has(propertyOf(key))) {
-        return [[key, value]];
+    settings.entries().flatMap(([property, all]): [string, Buffer | null][] => {
+      if (!lost.has(property)) {
+        return all;
       }
-      const winner = isLost(value) ? winners.get(propertyOf(key)) : undefined;
-      return winner === undefined ? [] : [[key, keepType(winner, value)]];
+      const winner = all.findLast(([, value]) => value !== null && !isLost(value))?.[1];
+      const old = all.find(([, value]) => isLost(value))?.[1];
+      const [key] = all.reduce((best, each) => (depthOf(each[0]) > depthOf(best[0]) ? each : best));
+      return winner ? [[key, keepType(winner, old)]] : all.filter(([, value]) => value === null);
     }),
   );
 }
