@@ -361,13 +361,14 @@ export class QueueOperations {
   async #list(wanted: QueueRequest<"list">): Promise<JobList> {
     const { queue: name, states, offset: from } = wanted;
     const queue = this.#stored(name);
-    if (queue !== undefined && states.includes("delayed") && !states.includes("waiting")) {
-      const first = Math.max(from, queue.nextOffset);
-      await this.#readDelayed(
-        name,
-        DelayedJobs.of(queue),
-        Math.min(first + 1, this.#partition.state.nextOffset),
-      );
+    if (
+      queue &&
+      from >= queue.nextOffset &&
+      states.includes("delayed") &&
+      !states.includes("waiting")
+    ) {
+      const endOffset = Math.min(from + 1, this.#partition.state.nextOffset);
+      await this.#readDelayed(name, DelayedJobs.of(queue), endOffset);
     }
     const jobs: ListedJob[] = [];
     let bytes = 0;
