@@ -25,6 +25,7 @@ import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
 import { liveReadsCommand } from "./service/live-bench.ts";
 import { serviceCommand } from "./service/service-bench.ts";
 import { turnsCommand } from "./suites/turns-bench.ts";
+import { everydayCommand } from "./suites/everyday-bench.ts";
 import { upgradeCommand } from "./suites/upgrade-bench.ts";
 import { pollsCommand } from "./kv/polls-bench.ts";
 import { watchCommand } from "./kv/watch-bench.ts";
@@ -68,6 +69,7 @@ export function registerBenchCommands(program: Command): void {
     recordCommand(),
     allCommand(),
     turnsCommand(),
+    everydayCommand(),
     workersCommand(),
   ]) {
     bench.addCommand(command);

@@ -38,7 +38,10 @@ export async function startServers(
 }
 
 /** Another commit's servers run with its own Node flags, because the heap size affects both speed and memory. */
-async function serversOf(commit: string, options: LoadOptions): Promise<Partial<ClusterOptions>> {
+export async function serversOf(
+  commit: string,
+  options: Pick<LoadOptions, "nodeFlags">,
+): Promise<Partial<ClusterOptions>> {
   const modules = join((await buildOther(commit)).program, "../../../server/dist/src");
   const prepare = pathToFileURL(join(modules, "prepare-process.js"));
   const flags = ((await import(prepare.href)) as typeof Prepare).serverNodeFlags();
