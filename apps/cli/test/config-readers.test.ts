@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { connectSettings } from "@dt/kv";
+import { thisInstance } from "@dt/kv/internal";
 import { startCluster } from "@dt/server";
 import { findProgram, needs, RUN_FACTOR } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
@@ -182,8 +183,8 @@ it("keeps the structure and the types of YAML, before or after a properties file
   await config("publish yaml-last --from flat.properties --from nested.yaml");
   await config("publish yaml-first --from nested.yaml --from flat.properties");
   expect(
-    [await http("config/yaml-last"), await http("config/yaml-first")].map((text) =>
-      JSON.parse(text),
+    [await http("config/yaml-last"), await http("config/yaml-first")].map((body) =>
+      JSON.parse(body),
     ),
   ).toEqual([
     { db: { host: "b", pool: "1" }, hosts: ["c"], debug: true, port: 1 },
@@ -241,6 +242,29 @@ it("finds the cache after a change of endpoints, but not that of another cluster
   expect(await run([d, c, a])).toBe("staging\n");
 });
 
+it("does not start on defaults with the cache of another cluster", async () => {
+  const other = await startCluster({ directory: join(cwd, "other"), nodeCount: 1 });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => other.close());
+  await config(`publish moved --from - --endpoints ${other.endpoints}`, "host: production");
+  const schema = z.object({ host: z.string().default("localhost") });
+  const options = { namespace: "moved", schema, file: join(cwd, "moved.cache"), onProblem() {} };
+  const start = async (endpoints: string): Promise<string> => {
+    await using settings = await connectSettings(endpoints, { ...options, timeoutMs: 60_000 });
+    return settings.current.host;
+  };
+  expect(await start(other.endpoints)).toBe("production");
+  await expect(start(cluster.endpoints)).rejects.toThrow(
+    /^DT_KV_SETTINGS_FILE: .*belongs to the cluster.*"moved"/u,
+  );
+  const line = `config exec moved --cache moved.cache --endpoints ${cluster.endpoints} -- true`;
+  const { code, stderr } = await new DtProcess(line.split(" "), { cwd, env }).finished();
+  expect(stderr).toContain("belongs to the cluster");
+  expect(code).not.toBe(0);
+  await config("publish moved --from -", "host: new");
+  expect(await start(cluster.endpoints)).toBe("new");
+});
+
 /** Runs a command under a seccomp filter like that of `RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX`. */
 const RESTRICTED = `
 import ctypes, errno, os, platform, socket, struct, sys
@@ -278,5 +302,11 @@ it(
       await using settings = await connectSettings("${endpoints}", options);
       console.log(settings.current.name);`;
     expect(await run("--input-type=module", "-e", program)).toBe("a\n");
+    const addresses = `
+      import { thisInstance } from "${import.meta.resolve("@dt/kv/internal")}";
+      console.log(JSON.stringify(thisInstance().addresses));`;
+    expect(JSON.parse(await run("--input-type=module", "-e", addresses))).toEqual(
+      expect.arrayContaining([...thisInstance().addresses]),
+    );
   },
 );

@@ -124,7 +124,9 @@ it("watches the instances that are added to a wave, and takes the release from t
   await prepare("wide", "running");
   expect((await config("canary wide --percent 100")).stdout).toContain("3 for 100 %");
   expect((await config("rollout wide")).stdout).toContain("4 instances must run release 3");
-  expect((await config("history wide")).stdout).toMatch(/gray .*\n.* publish 3 +3 for [\d.]+ %, /u);
+  expect((await config("history wide")).stdout).toMatch(
+    /canary .*\n.* publish 3 +3 for [\d.]+ %, /u,
+  );
 });
 
 it("tells apart the instances of a wave that a canary splits, and says who ended the rollout", async () => {

@@ -23,7 +23,7 @@ export { simulateLinks } from "./local-cluster/link-faults.ts";
 export { buildTree } from "./documents/build-tree.ts";
 export { type StoredNode, flattenTree } from "./documents/flatten-tree.ts";
 export { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
-export { excessOf, MAX_INPUT_BYTES, readLimitedFile, TOO_LARGE } from "./documents/input-limits.ts";
+export { excessOf, MAX_INPUT_BYTES, TOO_LARGE } from "./documents/input-limits.ts";
 export { overlay } from "./documents/overlay.ts";
 export { joinDocuments, readTree, readTrees, textOf } from "./documents/read-tree.ts";
 export { startReading } from "./documents/reading.ts";
@@ -40,7 +40,12 @@ export { type Tree, type TreeProblem, countLeaves } from "./documents/tree.ts";
 export { TREE_FORMATS, type TreeFormat } from "./documents/source-format.ts";
 export { writeTree } from "./documents/write-tree.ts";
 export { SERVER_PROGRAM } from "./local-cluster/node-process.ts";
-export { endsInSpace, passwordIn, passwordLogin } from "./security/password-login.ts";
+export {
+  endsInSpace,
+  passwordIn,
+  passwordLogin,
+  readCredentialFile,
+} from "./security/password-login.ts";
 export { nodeJson } from "./http/tree/node-json.ts";
 export { parseTxn, txnJson } from "./http/tree/txn-json.ts";
 export { MonitorDefinition } from "./gen/monitor.ts";

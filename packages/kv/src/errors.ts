@@ -74,8 +74,8 @@ export type KvFault =
   | {
       readonly code:
           /**
-           * The local settings file is corrupt, unreadable or unwritable.
-           * Remedy: Check the file. The next change rewrites it.
+           * The local settings file is corrupt, unreadable or unwritable, or belongs to another cluster.
+           * Remedy: Check the file and the endpoints. The next change rewrites the file.
            */
           | "DT_KV_SETTINGS_FILE"
           /**

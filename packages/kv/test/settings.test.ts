@@ -304,7 +304,7 @@ describe("without the cluster", () => {
   });
 });
 
-it("does not use the file of another cluster, even for a namespace that is missing", async () => {
+it("starts neither from the file of another cluster nor on defaults, if the namespace is missing", async () => {
   const options = { namespace: "staged", file: join(directory, "staged.json"), timeoutMs: 60_000 };
   await kv.put("staged/port", "7");
   await open(options);
@@ -312,7 +312,7 @@ it("does not use the file of another cluster, even for a namespace that is missi
   await startNode(port);
   const raft = new RaftClient({ endpoints: `127.0.0.1:${port}` });
   onTestFinished(() => raft.close());
-  const { settings, problems } = await open(options, new KvClient(raft, { groupId: GROUP_ID }));
-  expect([settings.source, settings.current.port]).toEqual(["defaults", 80]);
-  expect(problems[0]?.message).toMatch(/belongs to the cluster .*, not to late$/u);
+  await expect(open(options, new KvClient(raft, { groupId: GROUP_ID }))).rejects.toThrow(
+    /belongs to the cluster .*, not to late.*no settings in "staged"/u,
+  );
 });

@@ -1,8 +1,9 @@
 import { randomBytes } from "node:crypto";
+import { resolve } from "node:path";
 import { makeScramSecret, tokenDigest } from "@dt/rpc";
 import type { Command } from "commander";
 import { saslPrep } from "@dt/rpc/internal";
-import { passwordIn } from "@dt/server/internal";
+import { passwordIn, readCredentialFile } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { chunksOf } from "../input.ts";
 import { askSecrets, canAsk } from "../prompt.ts";
@@ -60,6 +61,14 @@ async function readPassword(terminal: Terminal, user: string, file: string): Pro
     }
     return password;
   }
+  if (file !== STDIN) {
+    try {
+      return passwordIn(readCredentialFile(resolve(terminal.cwd, file)));
+    } catch (error) {
+      throw fileError(file, error);
+    }
+  }
+  // The writer need not close the pipe.
   for await (const [first] of readLines(chunksOf(terminal, file))) {
     if (first !== undefined) {
       return passwordIn(first.bytes.toString());

@@ -10,7 +10,7 @@ import {
   type ClientTls,
 } from "@dt/rpc";
 import type { Command } from "commander";
-import { passwordLogin, readLimitedFile } from "@dt/server/internal";
+import { passwordLogin, readCredentialFile } from "@dt/server/internal";
 import type { Terminal } from "../terminal.ts";
 import { usageError, fileError } from "../cli-error.ts";
 
@@ -192,7 +192,7 @@ function readText(file: string, terminal: Terminal): string {
     throw usageError("expected the name of a file, but an option or variable has its PEM content");
   }
   try {
-    return readLimitedFile(resolve(terminal.cwd, file)).toString();
+    return readCredentialFile(resolve(terminal.cwd, file));
   } catch (error) {
     throw fileError(file, error);
   }

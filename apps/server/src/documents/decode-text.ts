@@ -1,3 +1,4 @@
+import { isAscii, isUtf8 } from "node:buffer";
 import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import type { Reading } from "./reading.ts";
 
@@ -9,6 +10,12 @@ export function decodeText(bytes: Uint8Array, { encoding, problems }: Reading): 
     problems.push({ path: "", message: `${what}: save the file as UTF-8${flag}` });
     return null;
   };
+  // Text in a legacy encoding is almost never valid UTF-8.
+  if (!decoder.encoding.startsWith("utf-") && !isAscii(bytes) && isUtf8(bytes)) {
+    const message = `the file is UTF-8, not ${decoder.encoding}: omit --encoding, and save all files as UTF-8`;
+    problems.push({ path: "", message });
+    return null;
+  }
   let text: string;
   try {
     text = decoder.decode(bytes);

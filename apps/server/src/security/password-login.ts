@@ -1,7 +1,15 @@
 import { scramCredentials, type ClientCredentials } from "@dt/rpc";
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
+import { readLimitedFile } from "../documents/input-limits.ts";
 
 /** The first line without trailing control characters, which a password cannot contain. */
 const FIRST_LINE = /^(?<password>[^\n]*?)\p{Cc}*(?:\n|$)/u;
+
+/** Reads a file of passwords, tokens or certificates. It is UTF-8, or UTF-16 with a byte order mark, as Windows PowerShell writes it. */
+export function readCredentialFile(file: string): string {
+  const bytes = readLimitedFile(file);
+  return new TextDecoder(getBOMEncoding(bytes) ?? "utf-8").decode(bytes);
+}
 
 /** Extracts the password from typed input or a file: the first line, including trailing spaces. */
 export function passwordIn(text: string): string {

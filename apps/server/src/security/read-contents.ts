@@ -12,10 +12,9 @@ import {
   type ServerTls,
   type TokenEntry,
 } from "@dt/rpc";
-import { readLimitedFile } from "../documents/input-limits.ts";
 import { validitiesOf, type CertificateValidity } from "./certificate-validity.ts";
 import { parseTokens, parseUsers } from "./credential-file.ts";
-import { passwordLogin } from "./password-login.ts";
+import { passwordLogin, readCredentialFile } from "./password-login.ts";
 import type { SecurityConfig, SelfConfig, TlsConfig } from "./security-config.ts";
 
 /** The contents of the `tls` and `auth` files. */
@@ -169,7 +168,7 @@ function readText(path: string, file: string, problems: ConfigProblem[]): string
     return "";
   }
   try {
-    return readLimitedFile(file).toString();
+    return readCredentialFile(file);
   } catch (error) {
     const reason = errorCodeOf(error) || messageOf(error);
     problems.push({ path, message: `${file} cannot be read: ${reason}` });

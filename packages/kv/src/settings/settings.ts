@@ -10,6 +10,8 @@ import {
   FLAG,
   type OptionRules,
 } from "@dt/codec/internal";
+import { isLoginRejection } from "@dt/raft/internal";
+import { RpcError } from "@dt/rpc";
 import type { KvClient } from "../client/kv-client.ts";
 import type { KvHeader } from "../command/header.ts";
 import { checker, KvError } from "../errors.ts";
@@ -60,7 +62,8 @@ export type SettingsSource = "server" | "file" | "defaults";
  * file, reports the problem and keeps retrying. It starts on the schema's defaults only if the cluster has no settings for it.
  *
  * Without a usable file, it rejects with DT_KV_SETTINGS_INVALID if the stored settings are invalid, and with DT_KV_SETTINGS_LOCAL
- * if the cluster is unavailable or rejects the login.
+ * if the cluster is unavailable or rejects the login. It rejects with DT_KV_SETTINGS_FILE if the file belongs to another cluster, and has a
+ * namespace that this cluster lacks.
  */
 export async function openSettings<T>(
   kv: KvClient,
@@ -102,6 +105,8 @@ export class Settings<T> {
   /** The content of the file at startup. A failure to read it is reported only if the content is needed. */
   #kept: KeptSettings | null = null;
   #fileProblem: KvError | null = null;
+  /** Set if the file belongs to another cluster. */
+  #foreign: { readonly kept: KeptSettings; readonly problem: KvError } | null = null;
   #hasSaved = false;
   /** The ID of the cluster, once a node has responded to `#probe`. */
   #clusterId: string | null = null;
@@ -274,7 +279,8 @@ export class Settings<T> {
   readonly #onHeader = ({ clusterId }: KvHeader): void => {
     this.#clusterId = clusterId;
     const problem = this.#kept && this.#file?.checkCluster(this.#kept, clusterId);
-    if (problem) {
+    if (this.#kept && problem) {
+      this.#foreign = { kept: this.#kept, problem };
       [this.#kept, this.#rejection, this.#fileProblem] = [null, null, problem];
     }
   };
@@ -337,6 +343,7 @@ export class Settings<T> {
     const rejection = this.#rejection;
     let value: T;
     try {
+      this.#checkCluster(states);
       if (rejection !== null && rejection.hash === this.#hash(content)) {
         throw new KvError({ code: "DT_KV_SETTINGS_INVALID", problems: [rejection.reason] });
       }
@@ -371,6 +378,27 @@ export class Settings<T> {
     // A release replaces the copy only after it has passed all its waves.
     if (!isMistyped && !(wave !== undefined && (this.#kept !== null || this.#hasSaved))) {
       await this.#save(this.#content);
+    }
+  }
+
+  /** Throws DT_KV_SETTINGS_FILE at startup if only another cluster's file has a namespace. The endpoints are then probably wrong. */
+  #checkCluster(states: readonly LayerState[]): void {
+    if (this.#foreign === null || this.#current !== null) {
+      return;
+    }
+    const { kept, problem } = this.#foreign;
+    const isAbsent = (state: LayerState | undefined): boolean =>
+      state?.isMissing === true || (this.#options.releases === true && state?.release === 0);
+    const absent = this.#namespaces.filter(
+      (_, i) => isAbsent(states[i]) && (kept.layers[i]?.size ?? 0) > 0,
+    );
+    if (absent.length > 0) {
+      const problems = [
+        reasonOf(problem),
+        ...absent.map((name) => `this cluster has no settings in "${name}"`),
+        "check the endpoints, publish the settings here, or delete the file",
+      ];
+      throw new KvError({ code: "DT_KV_SETTINGS_FILE", problems });
     }
   }
 
@@ -485,10 +513,12 @@ export class Settings<T> {
       return;
     }
     const kept = this.#useFile();
-    const cause = this.problem ?? outage;
+    // A watch that has timed out does not know why.
+    const cause = outage === null ? this.problem : (this.#problem ?? outage);
     const isRejected = cause?.code === "DT_KV_SETTINGS_INVALID";
     if (kept === null) {
-      throw isRejected ? cause : fallbackError("there is no local copy to start from", cause);
+      const isFinal = isRejected || cause?.code === "DT_KV_SETTINGS_FILE";
+      throw isFinal ? cause : fallbackError("there is no local copy to start from", cause);
     }
     const from = `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
     const loading = { isTrial: this.#rejection !== null, superseded: this.#superseded.promise };
@@ -602,10 +632,17 @@ function fallbackError(use: string, given: unknown): KvError {
   const cause =
     given instanceof KvError && given.code === "DT_KV_SETTINGS_LOCAL" ? given.cause : given;
   const why = isError(cause)
-    ? cause.message
+    ? describeOutage(cause)
     : "no node responded in time; check the endpoints, the TLS options and the login";
   const problems = [`cannot load the settings from the cluster (${why})`, use];
   return new KvError({ code: "DT_KV_SETTINGS_LOCAL", problems }, { cause });
+}
+
+/** A client whose login is rejected finds no leader, although the cluster is running. */
+function describeOutage({ cause, message }: Error): string {
+  return cause instanceof RpcError && isLoginRejection(cause)
+    ? `the login is rejected; check the user and password, or the token: ${cause.message}`
+    : message;
 }
 
 function reasonOf(error: unknown): string {

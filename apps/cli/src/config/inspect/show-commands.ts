@@ -41,7 +41,7 @@ function changeRow(change: ReleaseChange | KvError): string[] {
   return [
     new Date(timeMs).toISOString(),
     printable(onBehalfOf === undefined ? author : `${author} (for ${onBehalfOf})`),
-    kind === "publish" ? `publish ${newest}` : kind,
+    { publish: `publish ${newest}`, gray: "canary", rollback: kind, promote: kind }[kind],
     describeAssignment(change),
     printable(comment),
   ];

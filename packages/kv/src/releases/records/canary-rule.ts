@@ -1,8 +1,9 @@
 import { createHash } from "node:crypto";
-import { hostname, networkInterfaces } from "node:os";
+import { hostname } from "node:os";
 import { ANY } from "@dt/codec/internal";
 import { malformed } from "../../client/client-check.ts";
 import { checker } from "../../errors.ts";
+import { ownAddresses } from "../instances/own-addresses.ts";
 
 /** An application instance that follows releases. */
 export interface Instance {
@@ -11,7 +12,7 @@ export interface Instance {
    * restarts. Default: the host name.
    */
   readonly id: string;
-  /** Default: the machine's external IP addresses, or none if a sandbox hides them, as systemd's `RestrictAddressFamilies` does without `AF_NETLINK`. */
+  /** Default: the machine's external IP addresses. */
   readonly addresses: readonly string[];
   /** Attributes that distinguish instances, such as a zone. Default: none. */
   readonly labels: Readonly<Record<string, string>>;
@@ -103,16 +104,4 @@ export function thisInstance({ id, addresses, labels = {} }: Partial<Instance> =
     addresses: addresses ?? ownAddresses(),
     labels,
   };
-}
-
-function ownAddresses(): string[] {
-  try {
-    return Object.values(networkInterfaces())
-      .flatMap((addresses) => addresses ?? [])
-      .filter(({ internal }) => !internal)
-      .map(({ address }) => address);
-  } catch {
-    // Listing the interfaces needs a netlink socket, which a sandbox may forbid. Only address rules need them.
-    return [];
-  }
 }
