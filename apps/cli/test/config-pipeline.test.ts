@@ -77,7 +77,9 @@ describe("a secret", () => {
 
   it("is replaced whole if it is a list, and needs its item if it is inside one", async () => {
     await must("secret lists tokens users/@1/password");
-    await must("draft lists tokens/@0=a tokens/@1=b users/@0/id=1 users/@1/password=p");
+    await must(
+      "draft lists tokens/@0=a tokens/@1=b users/@0/id=1 users/@1/id=2 users/@1/password=p",
+    );
     await must("publish lists");
     file("lists.yaml", "tokens: [b]\nusers: [{id: 1}, {id: 2}]");
     await must("publish lists --from lists.yaml");
@@ -93,6 +95,77 @@ describe("a secret", () => {
         stderr: expect.stringContaining("the secret users/@1/password cannot be kept"),
       });
     }
+  });
+
+  it.for([
+    ["swapped", "[{name: bob}, {name: ann}]"],
+    ["inserted", "[{name: eve}, {name: ann}, {name: bob}]"],
+    ["changed", "[{name: ann}, {name: bob, host: b}]"],
+  ] as const)("is not given to another list item: %s", async ([name, users]) => {
+    await must(`secret ${name} users/@0/password`);
+    file("users.yaml", "users: [{name: ann, password: a}, {name: bob, password: b}]");
+    await must(`publish ${name} --from users.yaml`);
+    const before = await valuesOf(name);
+    const publish = `publish ${name} --from ${file("users.yaml", `users: ${users}`)}`;
+    const refusal = "the secret users/@1/password cannot be kept, because its list item";
+    expect((await config(publish)).stderr).toContain(refusal);
+    await must(`secret ${name}-next users/@0/password`, `publish ${name}-next --from users.yaml`);
+    expect((await config(`promote ${name}-next ${name}`)).stderr).toContain(refusal);
+    expect(await valuesOf(name)).toEqual(before);
+  });
+
+  it("is deleted only from the list item that --delete-secret names", async () => {
+    await must("secret items users/@0/password");
+    file("items.yaml", "users: [{name: ann, password: a}, {name: bob, password: b}]");
+    await must("publish items --from items.yaml");
+    file("items.yaml", "users: [{name: ann}]");
+    await must("publish items --from items.yaml --delete-secret users/@1/password");
+    expect(await valuesOf("items")).toEqual({ "users/@0/name": "ann", "users/@0/password": "a" });
+  });
+
+  it("names the file or the namespace that replaces it", async () => {
+    await withPassword("placeholder");
+    file("base.yaml", "db: {host: a, password: dev}");
+    file("over.yaml", "db: {host: b}");
+    const publish = "publish placeholder --from base.yaml --from over.yaml";
+    const change = "the secret db/password with the value from base.yaml\n";
+    expect((await config(`${publish} --dry-run`)).stdout).toContain(`this replaces ${change}`);
+    expect(JSON.parse((await config(`${publish} --dry-run -o json`)).stdout)).toMatchObject({
+      replacedSecrets: [{ key: "db/password", from: "base.yaml" }],
+    });
+    expect((await config(publish)).stdout).toContain(`replaced ${change}published release 2`);
+    file("over.yaml", "db: {host: c}");
+    expect((await config(publish)).stdout).not.toContain("replace");
+    await withPassword("origin");
+    expect((await config("promote origin placeholder --copy-secret db")).stdout).toContain(
+      "replaced the secret db/password with the value from origin\n",
+    );
+  });
+
+  it("is not shown as a mask if it is blank", async () => {
+    await must("secret blank password token");
+    file("blank.yaml", 'password:\ntoken: ""');
+    const { stdout } = await config("publish blank --from blank.yaml");
+    expect(stdout).toContain("+ password: null\n+ token: \n");
+  });
+
+  it("must be what --delete-secret and --copy-secret name", async () => {
+    await withPassword("wrong");
+    await withPassword("wrong-next");
+    for (const line of [
+      `publish wrong --from ${file("wrong.yaml", "a: 1")} --delete-secret db/host`,
+      "promote wrong-next wrong --delete-secret db/pasword",
+      "promote wrong-next wrong --copy-secret db/host",
+    ]) {
+      expect(await config(line)).toMatchObject({
+        code: CliExit.usage,
+        stderr: expect.stringContaining("no secret is marked at or below this key"),
+      });
+    }
+    // A pipeline may repeat a deletion.
+    const deletion = "publish wrong --from wrong.yaml --delete-secret db.password";
+    await must(deletion, deletion);
+    expect(await valuesOf("wrong")).toEqual({ a: "1" });
   });
 
   it("neither spreads from a canary release nor reverts in it", async () => {
@@ -165,6 +238,13 @@ it.for([
   }
 });
 
+it("rejects --encoding for a file that it would garble, because it is UTF-8", async () => {
+  const publish = (text: string): Promise<Finished> =>
+    config(`publish garbled --encoding windows-1252 --from ${file("utf8.properties", text)}`);
+  expect((await publish("price=5 €")).stderr).toContain("is UTF-8, not windows-1252");
+  expect((await publish("price=5")).code).toBe(CliExit.ok);
+});
+
 it("stops reading a file at the limit", async () => {
   truncateSync(join(cwd, file("huge.yaml", "")), 2 ** 33);
   for (const line of ["publish huge --from huge.yaml", "list --user a --password-file huge.yaml"]) {
@@ -182,6 +262,18 @@ it("compares two namespaces, and masks a key that either one marks", async () =>
   expect((await config("diff right left --reveal")).stdout).toContain("+ db/password: hunter2");
   expect((await config("diff left typo")).code).toBe(CliExit.notFound);
   expect((await config("diff left right 1")).code).toBe(CliExit.usage);
+});
+
+it("needs no rollback after a rolling publish that made no release", async () => {
+  for (const pool of [1, 2]) {
+    await must(`draft unwatched pool=${pool}`, "publish unwatched");
+  }
+  const publish = `publish unwatched --from ${file("unwatched.yaml", "pool: 3")} --rolling`;
+  expect(await config(publish)).toMatchObject({
+    code: CliExit.failed,
+    stderr: expect.stringContaining("nothing was changed"),
+  });
+  expect(await valuesOf("unwatched")).toEqual({ pool: "2" });
 });
 
 it.for(["automatically", "by hand"])(

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { connectSettings, type SettingsSchema } from "@dt/kv";
-import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
+import { connect, connectSettings, Releases, type KvClient, type SettingsSchema } from "@dt/kv";
+import { makeScramSecret, RpcError, scramCredentials, Status, tokenDigest } from "@dt/rpc";
 import { startCluster, type Cluster } from "@dt/server";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
@@ -18,9 +18,9 @@ const tls = { ca: authority.cert };
 const directory = scratchDirectory(afterAll);
 let cluster: Cluster;
 
-function file(name: string, text: string): string {
+function file(name: string, text: string, encoding: BufferEncoding = "utf8"): string {
   const path = join(directory, name);
-  writeFileSync(path, text);
+  writeFileSync(path, text, encoding);
   return path;
 }
 
@@ -55,7 +55,8 @@ beforeAll(async () => {
       auth: {
         usersFile: file("users", (await Promise.all(users)).join("")),
         tokensFile: file("tokens", `ci ${tokenDigest(TOKEN)}\n`),
-        self: { user: "node", passwordFile: file("node.password", "node") },
+        // As Windows PowerShell writes it.
+        self: { user: "node", passwordFile: file("node.password", "\uFEFFnode\r\n", "utf16le") },
         members: ["scram:node"],
         admins: ["scram:root"],
       },
@@ -126,7 +127,7 @@ it("opens settings with one call, and removes the instance when they are closed"
   );
 });
 
-it("warns a login that cannot read the marks of application, and audits the secrets that a script gets", async () => {
+it("masks for a login that cannot read the marks of application, and audits the secrets that a script gets", async () => {
   await run("root", "config secret application password");
   for (const change of ["hunter1", "hunter2"]) {
     await run("ci", `config draft team/pay password=${change}`);
@@ -136,12 +137,6 @@ it("warns a login that cannot read the marks of application, and audits the secr
   const lines = ["get", "draft", "diff", "publish --dry-run", "rollback --dry-run"].map(
     (command) => `config ${command} team/pay`,
   );
-  for (const line of [...lines, "config export team/pay"]) {
-    expect((await finish("ci", line)).stderr).toContain(
-      "lacks read permission on config/application",
-    );
-  }
-  await run("root", "auth grant team read config/application/releases/policy");
   for (const line of lines) {
     const { stdout, stderr } = await finish("ci", line);
     expect(stdout + stderr).toContain(line.includes(" get ") ? "is secret" : "******");
@@ -155,6 +150,7 @@ it("warns a login that cannot read the marks of application, and audits the secr
   await expect.poll(audit).toMatch(/scram:root +reveal/u);
   for (const [name, line] of Object.entries({ one: "get", two: "export - --prefix" })) {
     await run("ci", `config draft team/${name} password=hunter4`);
+    expect(await run("ci", `kv ${line} config/team/${name}/draft`)).toContain("--reveal");
     expect(await run("ci", `kv ${line} config/team/${name}/draft --reveal`)).toContain("hunter4");
     await expect
       .poll(() => run("root", `audit --action reveal --target team/${name}`))
@@ -237,15 +233,83 @@ it("names the permission that an instance of a profile lacks, and audits its rol
     .toMatch(/^TIME.*\n\S+ +scram:node +rollback .* ok .*automatic.*\n$/u);
 });
 
-it("keeps a secret for a pipeline that cannot read the namespace that marks it", async () => {
-  await run("root", "auth grant editor write config/team/shop");
-  await run("root", "config secret application token");
-  await run("root", "config draft team/shop token=hunter5");
-  await run("root", "config publish team/shop");
-  for (const port of [1, 2]) {
-    const path = file("shop.yaml", `port: ${port}`);
-    const { stderr } = await finish("ann", `config publish team/shop --from ${path}`);
-    expect(stderr).toContain("lacks read permission on config/application");
-    expect(await run("root", "config get team/shop token --reveal")).toBe("hunter5");
+it.for([
+  ["application", "team/shop"],
+  ["till", "live/till"],
+  ["application/eu", "cart/eu"],
+])("keeps and masks a secret of %s for a login that may use only %s", async ([owner, target]) => {
+  const [source, key] = [`staging/${target}`, `key${owner?.length}`];
+  await run("root", `auth grant editor write config/${target}`);
+  await run("root", `auth grant editor read config/${source}`);
+  await run("root", `config draft ${target} ${key}=hunter5`);
+  await run("root", `config publish ${target}`);
+  await run("root", `config draft ${source} ${key}=hunter6 port=2`);
+  await run("root", `config publish ${source}`);
+  await run("root", `config secret ${owner} ${key}`);
+  for (const line of [
+    `publish ${target} --from ${file("shop.yaml", "port: 1")}`,
+    `promote ${source} ${target}`,
+    `publish ${target} --from shop.yaml --delete-secret ${key} --dry-run`,
+  ]) {
+    const { code, stdout, stderr } = await finish("ann", `config ${line}`);
+    expect(stdout + stderr).not.toMatch(/hunter|lacks/u);
+    expect(code).toBe(0);
+    expect(await run("root", `config get ${target} ${key} --reveal`)).toBe("hunter5");
   }
+  expect(await run("ann", `kv get config/${owner}/releases/policy`)).toContain("DT_KV_DENIED");
 });
+
+it("tells the related secret keys only to a login that may read the namespace", async () => {
+  await using kv = await connect(cluster.endpoints, { tls, user: "ann", password: "ann" });
+  await expect(kv.relatedSecrets("config/other/releases/policy")).rejects.toThrow("DT_KV_DENIED");
+  await expect(kv.relatedSecrets("config/team/web/draft")).rejects.toThrow("not the policy");
+});
+
+it("names the grant that a node of 0.6.0 needs to keep the secrets of a related namespace", async () => {
+  await run("root", "auth grant editor write config/team/early");
+  const open = (user: string) => connect(cluster.endpoints, { tls, user, password: user });
+  const replace = async (kv: KvClient): Promise<unknown> => {
+    const unknown = new RpcError({
+      code: "DT_RPC_REMOTE",
+      status: Status.notSupported,
+      remoteCode: "DT_RPC_UNKNOWN_COMMAND",
+      remoteMessage: "no command 47",
+      detail: null,
+    });
+    kv.relatedSecrets = () => Promise.reject(unknown);
+    const releases = new Releases(kv, "team/early");
+    return releases.replace(await releases.state(), new Map(), { author: "ci" });
+  };
+  await using ann = await open("ann");
+  await using root = await open("root");
+  await expect(replace(ann)).rejects.toThrow("config/application/releases/policy");
+  await expect(replace(root)).resolves.toMatchObject({ release: 1 });
+});
+
+// After 10 seconds, the watch times out too.
+it.for(["3000", "10000"])(
+  "names a rejected login when exec starts from its cache after %s ms",
+  async (ms) => {
+    await run("ci", "config draft team/cached n=1");
+    await run("ci", "config publish team/cached");
+    const exec = (password: string, timeout: string): Promise<Finished> => {
+      const login = { DT_USER: "root", DT_PASSWORD_FILE: file("exec.password", password) };
+      const env = { DT_ENDPOINTS: cluster.endpoints, DT_TLS_CA: "ca.crt", ...login };
+      const line = `config exec team/cached --cache cached --timeout ${timeout} -- printenv N`;
+      return new DtProcess(line.split(" "), { cwd: directory, env }).finished();
+    };
+    expect((await exec("root", "60s")).stdout).toBe("1\n");
+    const { stdout, stderr } = await exec("wrong", ms);
+    expect(stdout).toBe("1\n");
+    expect(stderr).toMatch(/cannot load the settings .*login/u);
+    expect(stderr).not.toContain("no leader");
+  },
+);
+
+it.for(["utf8", "utf16le"] as const)(
+  "reads a password file in %s with a byte order mark",
+  async (encoding) => {
+    file("marked", "\uFEFFroot\r\n", encoding);
+    expect(await finish("root", "config list --password-file marked")).toMatchObject({ code: 0 });
+  },
+);

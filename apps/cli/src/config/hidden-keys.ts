@@ -1,6 +1,6 @@
 import type { ReleaseState } from "@dt/kv";
 import { isSecret, secretsOf } from "@dt/kv/internal";
-import { warn, type Terminal } from "../terminal.ts";
+import { printable, warn, type Terminal } from "../terminal.ts";
 
 /** Returns the keys whose values a command must not print without `--reveal`. */
 export function hiddenKeys(
@@ -15,10 +15,11 @@ export function hiddenKeys(
 
 /** Call it before printing values of these namespaces, unless the user has asked to reveal them. */
 export function warnOfDeniedMarks({ stderr }: Terminal, states: readonly ReleaseState[]): void {
-  if (states.some(({ isSharedDenied }) => isSharedDenied === true)) {
+  const denied = new Set(states.flatMap(({ deniedPolicies = [] }) => deniedPolicies));
+  if (denied.size > 0) {
     warn(
       stderr,
-      "dt: warning: this login lacks read permission on config/application, so any keys that only that namespace marks secret are not masked\n",
+      `dt: warning: keys that only a related namespace marks secret are not masked; upgrade the cluster, or grant this login read on ${printable([...denied].join(", "))}\n`,
     );
   }
 }

@@ -47,7 +47,10 @@ export class SecretGuard {
       await this.#record([...records.keys()].filter((name) => !this.#recorded.has(name)));
       return;
     }
-    const reader: Pick<KvClient, "get"> = { get: (key) => store.get(key, { stale }) };
+    const reader: Pick<KvClient, "get" | "relatedSecrets"> = {
+      get: (key) => store.get(key, { stale }),
+      relatedSecrets: (key) => store.relatedSecrets(key, { stale }),
+    };
     for (const [namespace, all] of records) {
       if (await mayHaveSecret(reader, namespace, all)) {
         throw usageError(

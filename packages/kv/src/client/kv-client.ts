@@ -20,6 +20,7 @@ import { encodeMkdir } from "../command/write/mkdir.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { FLAG_FRESHNESS, FLAG_REPLICA, FLAG_STALE, KvCommand } from "../command/numbers.ts";
 import type { ReadReply } from "../command/read/range.ts";
+import { decodeRelatedSecrets } from "../command/read/related-secrets.ts";
 import type { KeyRange } from "../command/selection.ts";
 import type { BatchResult, TxnOperationResult, TxnResult } from "../command/txn/txn-response.ts";
 import type { Txn, TxnDelete, TxnMkdir, TxnPut } from "../command/txn/txn-request.ts";
@@ -475,6 +476,19 @@ export class KvClient {
     // oxlint-disable-next-line typescript/unbound-method -- it is only named, not called
     Error.captureStackTrace(error, this.watch);
     return Promise.reject(error);
+  }
+
+  /** Returns the secret keys of the namespaces that are related to the one with this policy key. Needs permission on only that key. @internal */
+  relatedSecrets(policy: string, options?: ReadOptions): Promise<readonly string[]> {
+    return this.#calls.call(
+      badKey(policy),
+      KvCommand.relatedSecrets,
+      encodeGet,
+      { key: policy, flags: flagsOf(options) },
+      decodeRelatedSecrets,
+      this.#calls.readOf(options),
+      undefined,
+    );
   }
 
   /** Makes the watches with `bookmarks` reach an existing revision without waiting for the next periodic bookmark. @internal */

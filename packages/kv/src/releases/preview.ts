@@ -44,6 +44,8 @@ export interface Preview {
   readonly canaryKeys: readonly string[];
   /** The secret keys that the proposed values lack, and that keep their current values. */
   readonly keptSecrets: readonly string[];
+  /** The secret keys to which the proposed values give other values than their current ones. */
+  readonly replacedSecrets: readonly string[];
   /** The new or changed rules that match no running instance. */
   readonly unmatched: readonly CanaryRule[];
   /** The running rollout, if it continues after the change. */
@@ -68,7 +70,7 @@ interface PreviewInput {
 
 export async function makePreview(
   input: PreviewInput,
-): Promise<Omit<Preview, "violations" | "keptSecrets">> {
+): Promise<Omit<Preview, "violations" | "keptSecrets" | "replacedSecrets">> {
   const { namespace, seen, assignment, instances, valuesOf } = input;
   const before = seen.current ?? UNASSIGNED;
   const audiences: Audience[] = [];

@@ -27,7 +27,7 @@ import {
 } from "./records/canary-rule.ts";
 import { followersOf, listInstances } from "./instances/listed-instances.ts";
 import { makePreview, type Preview, type PublishProposal } from "./preview.ts";
-import { markInProfiles, otherSecrets, SHARED } from "./values/profile-secrets.ts";
+import { markInProfiles, otherSecrets } from "./values/profile-secrets.ts";
 import { ReleaseKeys } from "./records/release-keys.ts";
 import {
   fromReleaseRecord,
@@ -58,7 +58,7 @@ import {
   type RollingOptions,
 } from "./rollouts/rollout.ts";
 import { keepSecrets, type WithSecrets } from "./values/kept-secrets.ts";
-import { isSecret, secretsOf } from "./values/secrets.ts";
+import { checkSecretsKnown, secretsOf } from "./values/secrets.ts";
 import { isReordered, type StoredValues } from "./values/stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
@@ -135,9 +135,7 @@ export class Releases {
     const base = change === null ? 0 : (change.rules[0]?.release ?? change.release);
     const release = base === 0 ? null : await this.release(base);
     const entries = draft === null ? [] : this.#readDraft(draft);
-    const { related: read, denied } = await otherSecrets(this.#kv, this.#keys);
-    const related = [...read, ...((denied.length > 0 && release?.relatedSecrets) || [])];
-    const isSharedDenied = denied.includes(SHARED);
+    const { related, denied } = await otherSecrets(this.#kv, this.#keys);
     return {
       current: change,
       base: release,
@@ -145,7 +143,7 @@ export class Releases {
       values: applyDraft(release?.values ?? new Map(), entries),
       policy: readPolicy(this.#keys.policy, policy),
       ...(related.length > 0 && { relatedSecrets: related }),
-      ...(isSharedDenied && { isSharedDenied }),
+      ...(denied.length > 0 && { deniedPolicies: denied }),
       currentRevision: current?.modRevision ?? 0,
       draftRevision: draft?.modRevision ?? 0,
       policyRevision: policy?.modRevision ?? 0,
@@ -256,6 +254,7 @@ export class Releases {
     return {
       ...preview,
       keptSecrets: next?.keptSecrets ?? [],
+      replacedSecrets: next?.replacedSecrets ?? [],
       violations: await this.#violations(schema, seen.current, assignment, valuesOf),
     };
   }
@@ -409,15 +408,7 @@ export class Releases {
     const { author, comment, timeMs } = change;
     const { mergedProfiles } = given === undefined ? (seen.base ?? { mergedProfiles: [] }) : origin;
     const { files = seen.base?.files } = origin;
-    const relatedSecrets = [...new Set(seen.relatedSecrets)].filter((mark) => {
-      const marks = [mark];
-      return values.keys().some((key) => isSecret(key, marks));
-    });
-    const read = {
-      ...(mergedProfiles && { mergedProfiles }),
-      ...(files && { files }),
-      ...(relatedSecrets.length > 0 && { relatedSecrets }),
-    };
+    const read = { ...(mergedProfiles && { mergedProfiles }), ...(files && { files }) };
     const release = makeRelease({ release: number, values, author, comment, timeMs, ...read });
     const writes: TxnOperation[] = [
       { op: "put", key: this.#keys.release(number), value: toReleaseRecord(release) },
@@ -449,8 +440,11 @@ export class Releases {
     if (values === undefined && deleteSecrets.length > 0) {
       throw malformed("deleteSecrets does not apply to the draft; delete the keys with an edit");
     }
+    if (values !== undefined) {
+      checkSecretsKnown(seen);
+    }
     if (values === undefined || marks.length === 0) {
-      return { values: values ?? seen.values, keptSecrets: [] };
+      return { values: values ?? seen.values, keptSecrets: [], replacedSecrets: [] };
     }
     const valuesOf = this.#reader(seen);
     const replaced = await Promise.all(

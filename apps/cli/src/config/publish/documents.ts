@@ -1,12 +1,14 @@
 import type { Release, StoredValues } from "@dt/kv";
-import { diffValues, type Origin } from "@dt/kv/internal";
+import { diffValues, isAtOrBelow, secretName, secretsIn, type Origin } from "@dt/kv/internal";
 import {
   byProfile,
+  flattenTree,
   sourceOf,
   SpringOrder,
   stemOf,
   toValues,
   type Grouping,
+  type SpringDocument,
 } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { CliError, usageError } from "../../cli-error.ts";
@@ -23,7 +25,13 @@ import { listNames } from "./preview-text.ts";
 import { ifDenied, readReleases } from "../with-releases.ts";
 
 /** The values of one namespace. */
-export type Part = Origin & { readonly values: StoredValues };
+export interface Part extends Origin {
+  readonly values: StoredValues;
+  /** Names the file that gives a secret its value. */
+  readonly sourceOfSecret?: SecretSource;
+}
+
+export type SecretSource = (key: string, secrets: readonly string[]) => string | undefined;
 
 /** The values for all profiles, and those of each Spring profile. */
 export interface Documents {
@@ -121,13 +129,34 @@ export function toApplications(
       const values = order.mark(source, toValues(groups.get(source) ?? []));
       const open = named?.includes(application) ? [] : own;
       const files = named && [...new Set(open.map(({ file }) => stemOf(file)))];
-      profiles.set(profile, { values, files, mergedProfiles: [] });
+      profiles.set(profile, {
+        values,
+        files,
+        mergedProfiles: [],
+        sourceOfSecret: fileOfSecret(own),
+      });
     }
     const common = profiles.get("") ?? { values: new Map() };
     profiles.delete("");
     applications.set(application, { common, profiles, notes });
   }
   return applications;
+}
+
+/** The last document wins that has a value for the secret, or for a key above or below it. */
+function fileOfSecret(documents: readonly SpringDocument[]): SecretSource {
+  const held = new Map<SpringDocument, string[]>();
+  return (key, secrets) => {
+    const name = secretName(key, secrets);
+    const isRelated = (other: string): boolean =>
+      secretName(other, secrets) === name || isAtOrBelow(other, key) || isAtOrBelow(key, other);
+    const keysOf = ({ tree }: SpringDocument): string[] =>
+      secretsIn(toValues(flattenTree(tree, "", [])), secrets).map(([each]) => each);
+    const file = documents.findLast((each) =>
+      held.getOrInsertComputed(each, keysOf).some(isRelated),
+    )?.file;
+    return file === "-" ? "stdin" : file;
+  };
 }
 
 /** Returns the current release, or null if there is none or a profile already has a namespace. */

@@ -1,11 +1,16 @@
 import { KvError } from "@dt/kv";
-import { isSecret, secretName, secretsIn, secretsOf } from "@dt/kv/internal";
+import { checkSecretsKnown, isAtOrBelow, secretName, secretsIn, secretsOf } from "@dt/kv/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { usageError } from "../../cli-error.ts";
 import { trimKey } from "../../kv/trim-key.ts";
 import { readRelease } from "../inspect/namespace-commands.ts";
 import { listNames } from "./preview-text.ts";
-import { publishValues, targetOf, type PublishOptions } from "./publish-command.ts";
+import {
+  checkSecretKeys,
+  publishValues,
+  targetOf,
+  type PublishOptions,
+} from "./publish-command.ts";
 import { isWithin } from "../release-text.ts";
 import { checkExists, readReleases } from "../with-releases.ts";
 
@@ -24,6 +29,7 @@ export async function promoteRelease(
 ): Promise<void> {
   const source = await readReleases(context, from, options, async (releases, seen) => {
     checkExists(from, seen);
+    checkSecretsKnown(seen);
     const found = await readRelease(context.terminal, releases, seen, options.release);
     return { ...found, seen };
   });
@@ -52,9 +58,10 @@ export async function promoteRelease(
     const unmasked = relatedSecrets.filter((key) => !masked.includes(key));
     const secrets = [...policy.secrets, ...unmasked];
     const marks = [...masked, ...secrets];
+    checkSecretKeys("--copy-secret", copied, marks);
     const withheld = secretsIn(promoted, marks)
       .map(([key]) => key)
-      .filter((key) => !isSecret(key, copied));
+      .filter((key) => !copied.some((root) => isAtOrBelow(key, root)));
     withheld.forEach((key) => promoted.delete(key));
     const values = new Map([
       ...promoted,
@@ -69,10 +76,13 @@ export async function promoteRelease(
     const present = new Set(keptSecrets.map((key) => secretName(key, marks)));
     rejectMissing(
       to,
-      withheld.filter((key) => !present.has(secretName(key, marks)) && !isSecret(key, deleted)),
+      withheld.filter(
+        (key) =>
+          !present.has(secretName(key, marks)) && !deleted.some((root) => isAtOrBelow(key, root)),
+      ),
     );
     const { mergedProfiles, files } = source;
-    return { values, secrets, mergedProfiles, files };
+    return { values, secrets, mergedProfiles, files, sourceOfSecret: () => from };
   });
 }
 

@@ -5,6 +5,7 @@ import { checkedKey } from "./draft.ts";
 export const RELEASES_ROOT = "config";
 
 const OWN_NAMES = /\/(?:current|draft|history|instances|releases)(?:\/|$)/u;
+const POLICY_KEY = new RegExp(`^${RELEASES_ROOT}/(.+)/releases/policy$`, "su");
 
 /** The keys of a namespace. Permissions on these keys decide who may edit and who may publish. */
 export class ReleaseKeys {
@@ -45,7 +46,7 @@ export class ReleaseKeys {
 
   /** The schema and the secret keys. Any name directly below the root could belong to a nested namespace. */
   get policy(): string {
-    return `${this.releases}/policy`;
+    return policyOf(this.namespace);
   }
 
   /** The keys that hold all data of this namespace, and none of a nested one. */
@@ -60,6 +61,16 @@ export class ReleaseKeys {
   release(number: number): string {
     return `${this.releases}/${inOrder(number)}`;
   }
+}
+
+/** Like `ReleaseKeys.policy`, for a name that may be invalid. */
+export function policyOf(namespace: string): string {
+  return `${RELEASES_ROOT}/${namespace}/releases/policy`;
+}
+
+/** Returns null if the key is not the policy of a namespace. */
+export function namespaceOfPolicy(key: string): string | null {
+  return POLICY_KEY.exec(key)?.[1] ?? null;
 }
 
 /** Pads the number, because keys sort as strings. */

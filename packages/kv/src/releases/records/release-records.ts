@@ -60,8 +60,6 @@ export interface Release {
   readonly mergedProfiles?: readonly string[] | undefined;
   /** The files that `dt config import` last read for this namespace, without their extensions. Empty if `--application` has named it. */
   readonly files?: readonly string[] | undefined;
-  /** The secret keys of related namespaces that covered a value at publication. They apply for a client that may not read those namespaces. */
-  readonly relatedSecrets?: readonly string[] | undefined;
 }
 
 /** An entry in the history of a namespace, with the assignment that it established. */
@@ -184,7 +182,6 @@ const RELEASE: Shape<ReleaseJson> = {
   hash: isText,
   mergedProfiles: optional(isTexts),
   files: optional(isTexts),
-  relatedSecrets: optional(isTexts),
   values: (value) => Array.isArray(value) && value.every(isEntry),
 };
 const EDIT: Shape<DraftEntryJson> = {
@@ -222,7 +219,12 @@ export function readInstance(key: string, node: KvNode): InstanceReport {
   return fromRecord(key, node, INSTANCE);
 }
 
-export function readPolicy(key: string, node: KvNode | null): Policy {
+/** The part of a node that holds a record. */
+export type RecordNode =
+  | { readonly kind: "value"; readonly value: Buffer }
+  | { readonly kind: "directory" };
+
+export function readPolicy(key: string, node: RecordNode | null): Policy {
   return node === null ? { secrets: [], schema: null } : fromRecord(key, node, POLICY);
 }
 
@@ -231,7 +233,7 @@ export function readDraft(key: string, node: KvNode): readonly DraftEntryJson[] 
 }
 
 /** Validates the record, because any client with write permission may have stored anything. */
-function fromRecord<T>(key: string, node: KvNode, shape: Shape<T>): T {
+function fromRecord<T>(key: string, node: RecordNode, shape: Shape<T>): T {
   let record: unknown = null;
   try {
     record = JSON.parse(node.kind === "value" ? node.value.toString("utf8") : "null");

@@ -50,11 +50,11 @@ export interface ReleaseState {
   readonly policy: Policy;
   /**
    * The secret keys of the namespaces that Spring combines with this one: its parent, the shared `application`, and the same application without
-   * a label. They are masked here too. If the client may not read one, the keys that the base release records are added.
+   * a label. They are masked here too. The client needs no permission on those namespaces.
    */
   readonly relatedSecrets?: readonly string[] | undefined;
-  /** Set if the client may not read the secret keys of `application`. It then cannot tell whether that namespace exists either. */
-  readonly isSharedDenied?: boolean | undefined;
+  /** The policy keys that `relatedSecrets` omits, because the leader runs 0.6.0 and the client may not read them. `replace` then rejects. */
+  readonly deniedPolicies?: readonly string[] | undefined;
   /** Mod revisions of the `current`, `draft` and `policy` keys, or 0 if absent. */
   readonly currentRevision: number;
   readonly draftRevision: number;

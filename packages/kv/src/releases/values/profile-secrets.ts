@@ -1,50 +1,60 @@
-// The secret keys of `web` are secret in its profiles, such as `web/prod`. A reader of a profile asks the parent. A new mark is also
-// copied to the published profiles, for readers that have no permission on the parent.
+// The secret keys of `web` are secret in related namespaces, such as `web/prod`. The server tells them to every reader of those. A new mark
+// is also copied to the published profiles, whose instances read only their own policy.
+import { RpcError } from "@dt/rpc";
 import type { KvClient } from "../../client/kv-client.ts";
 import { KvError } from "../../errors.ts";
 import { childrenOf } from "../list-namespaces.ts";
-import { ReleaseKeys } from "../records/release-keys.ts";
-import { readPolicy, toRecord } from "../records/release-records.ts";
+import { policyOf, ReleaseKeys } from "../records/release-keys.ts";
+import { orDamage, readPolicy, toRecord, type RecordNode } from "../records/release-records.ts";
 
 const OWN_DIRECTORY = /\/(?:history|instances|releases)$/u;
+/** A node of 0.6.0 lacks the command, and a custom `authorize` may not list it. */
+const UNSERVED = new Set(["DT_RPC_UNKNOWN_COMMAND", "DT_RPC_DENIED"]);
 const UNUSABLE = new Set(["DT_KV_DENIED", "DT_KV_RELEASE_DAMAGED", "DT_KV_KEY_TOO_LONG"]);
 
 /** Spring's name for the settings that all applications share. */
 export const SHARED = "application";
 
+/** The calls that read marks. */
+export type MarkReader = Pick<KvClient, "get" | "relatedSecrets">;
+
 interface OtherSecrets {
   readonly related: readonly string[];
-  /** The namespaces whose secret keys the client may not read. */
+  /** The policy keys whose marks are missing, because the node runs 0.6.0 and the client may not read them. */
   readonly denied: readonly string[];
 }
 
-/** Returns the secret keys of the related namespaces, which include the parent. One that cannot be read has none. */
-export async function otherSecrets(
-  kv: Pick<KvClient, "get">,
-  { namespace }: ReleaseKeys,
-): Promise<OtherSecrets> {
-  const denied: string[] = [];
-  const read = async (name: string): Promise<readonly string[]> => {
-    const { policy } = new ReleaseKeys(name);
-    const node = await kv.get(policy).catch((error: unknown) => {
-      if (error instanceof KvError && error.code === "DT_KV_DENIED") {
-        denied.push(name);
-      }
+/** Returns the secret keys of the related namespaces, which include the parent. */
+export async function otherSecrets(kv: MarkReader, keys: ReleaseKeys): Promise<OtherSecrets> {
+  try {
+    return { related: await kv.relatedSecrets(keys.policy), denied: [] };
+  } catch (error) {
+    if (!(error instanceof RpcError && UNSERVED.has(error.remoteCode ?? ""))) {
       throw error;
+    }
+  }
+  const denied: string[] = [];
+  const read = async (key: string): Promise<readonly string[]> => {
+    const node = await kv.get(key).catch((error: unknown) => {
+      if (error instanceof KvError && error.code === "DT_KV_DENIED") {
+        denied.push(key);
+      }
+      return unlessUnusable(error);
     });
-    return readPolicy(policy, node).secrets;
+    return marksIn(key, node);
   };
-  const related = await Promise.all(
-    relatedTo(namespace).map((name) => read(name).catch(unlessUnusable)),
-  );
-  return {
-    related: related.flatMap((secrets) => secrets ?? []),
-    denied,
-  };
+  const related = await Promise.all(relatedPolicies(keys.namespace).map(read));
+  return { related: related.flat(), denied: denied.toSorted() };
 }
 
-/** A namespace is `[LABEL/]APPLICATION[/PROFILE]`. Its name does not tell whether it has a profile, so both readings count. */
-function relatedTo(namespace: string): string[] {
+/** Returns the secret keys of a related namespace. A corrupt policy has none, so that it does not block other namespaces. */
+export function marksIn(key: string, node: RecordNode | null): readonly string[] {
+  const policy = orDamage(() => readPolicy(key, node));
+  return policy instanceof KvError ? [] : policy.secrets;
+}
+
+/** Returns the policy keys of the related namespaces. A namespace is `[LABEL/]APPLICATION[/PROFILE]`. Its name does not tell whether it has a profile, so both readings count. */
+export function relatedPolicies(namespace: string): string[] {
   const path = namespace.split("/");
   const names = [path.length - 1, Math.max(0, path.length - 2)].flatMap((at) =>
     [path.slice(0, at), []].flatMap((label) =>
@@ -53,7 +63,7 @@ function relatedTo(namespace: string): string[] {
       ),
     ),
   );
-  return [...new Set(names)].filter((name) => name !== namespace);
+  return [...new Set(names)].filter((name) => name !== namespace).map(policyOf);
 }
 
 /** Marks keys secret in each published profile that the client may change. */

@@ -1,6 +1,8 @@
 import { nameOf } from "../../document/key-segment.ts";
+import { KvError } from "../../errors.ts";
 import type { ReleaseState } from "../records/release-state.ts";
 import type { StoredValues, ValueChange } from "./stored-values.ts";
+import { typeOf } from "./value-type.ts";
 
 /** Replaces a secret value of any length. */
 export const MASK = "******";
@@ -8,6 +10,17 @@ export const MASK = "******";
 /** Returns the keys whose values commands and pages must mask. */
 export function secretsOf({ policy, relatedSecrets = [] }: ReleaseState): readonly string[] {
   return [...policy.secrets, ...relatedSecrets];
+}
+
+/** Throws DT_KV_RELEASE_INVALID if `secretsOf` may be incomplete. */
+export function checkSecretsKnown({ deniedPolicies }: ReleaseState): void {
+  if (deniedPolicies !== undefined) {
+    const problems = [
+      "this login cannot tell which keys are secret",
+      `upgrade the cluster, or grant it read on ${deniedPolicies.join(", ")}`,
+    ];
+    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
+  }
 }
 
 const ITEM = /(?:^|\/)@\d+(?:\/|$)|\[\d+\]/u;
@@ -30,6 +43,13 @@ export function isSecret(key: string, secrets: readonly string[]): boolean {
   };
   const names = fold(key);
   return isMarked(names) || isMarked(names.map(withoutIndex));
+}
+
+/** Whether a key is `root` or below it, in any spelling. Unlike a mark, a `root` in a list item covers no other item. */
+export function isAtOrBelow(key: string, root: string): boolean {
+  const goal = fold(root).join("");
+  let path = "";
+  return fold(key).some((name) => (path += name) === goal);
 }
 
 function foldMark(mark: string): string[] {
@@ -73,6 +93,12 @@ export function maskChanges(
   );
 }
 
+/** A blank value is no secret, and a mask would hide that it is missing. */
 function mask<T extends Buffer | null | undefined>(value: T): Buffer | T {
-  return value instanceof Buffer ? Buffer.from(MASK) : value;
+  return hasContent(value) ? Buffer.from(MASK) : value;
+}
+
+/** Whether this is a value other than null or the empty string. */
+export function hasContent(value: Buffer | null | undefined): boolean {
+  return value instanceof Buffer && value.length > 0 && typeOf(value) !== "null";
 }

@@ -1,9 +1,8 @@
-import type { KvClient } from "../../client/kv-client.ts";
 import type { KvNode } from "../../command/node-record.ts";
 import { KvError } from "../../errors.ts";
 import { ReleaseKeys, RELEASES_ROOT } from "../records/release-keys.ts";
 import { fromReleaseRecord, orDamage, readDraft, readPolicy } from "../records/release-records.ts";
-import { otherSecrets } from "./profile-secrets.ts";
+import { otherSecrets, type MarkReader } from "./profile-secrets.ts";
 import { isSecret } from "./secrets.ts";
 
 /** The records that contain values. */
@@ -33,7 +32,7 @@ export function recordsByNamespace(nodes: Iterable<KeyNode>): Map<string, Stored
  * if they may have been deleted with the namespace, or if the namespace has marks and the record is corrupt.
  */
 export async function mayHaveSecret(
-  kv: Pick<KvClient, "get">,
+  kv: MarkReader,
   namespace: string,
   records: readonly StoredRecord[],
 ): Promise<boolean> {
@@ -42,10 +41,7 @@ export async function mayHaveSecret(
 }
 
 /** Null if they are denied or corrupt, or if there is no such namespace. */
-async function marksOf(
-  kv: Pick<KvClient, "get">,
-  namespace: string,
-): Promise<readonly string[] | null> {
+async function marksOf(kv: MarkReader, namespace: string): Promise<readonly string[] | null> {
   try {
     const keys = new ReleaseKeys(namespace);
     const policy = await kv.get(keys.policy);
