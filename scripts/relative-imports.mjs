@@ -5,16 +5,19 @@ import { dirname, join, relative } from "node:path";
 import { readEntries } from "./entries.mjs";
 import { products, root } from "./workspaces.mjs";
 
+const RESOLVE = "import.meta.resolve(";
+
 /** Exists while the build of a checkout has relative imports. */
 export const packingMarker = join(root, "node_modules", ".packing");
 
 /** @param {string} base The checkout, or a copy of its build. */
 export function useRelativeImports(base = root) {
   const entries = new Map(readEntries(base).map((entry) => [entry.name, entry]));
-  rewrite(base, /"(@dt\/[a-z/-]+)"/g, (name, file) => {
+  rewrite(base, /"(@dt\/[a-z/-]+)"/g, (name, file, before) => {
     const { module, bundle = module } = entries.get(name) ?? {};
-    // Code shares the bundle with the user's modules that it loads.
-    return module && `./${relative(dirname(file), file.endsWith(".js") ? bundle : module)}`;
+    // Code shares the bundle with the user's modules that it loads. `import.meta.resolve` locates files beside the module.
+    const isImport = file.endsWith(".js") && before !== RESOLVE;
+    return module && `./${relative(dirname(file), isImport ? bundle : module)}`;
   });
 }
 
@@ -38,7 +41,8 @@ function rewrite(base, pattern, replacement) {
     const code = readFileSync(file, "utf8");
     const changed = code.replaceAll(
       pattern,
-      (_, specifier) => `"${replacement(specifier, file) ?? specifier}"`,
+      (_, specifier, at) =>
+        `"${replacement(specifier, file, code.slice(at - RESOLVE.length, at)) ?? specifier}"`,
     );
     if (changed !== code) {
       writeFileSync(file, changed);

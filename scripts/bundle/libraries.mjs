@@ -21,7 +21,7 @@ export async function bundleMainPackage() {
     external: /^(?![./]|@dt\/)/,
     plugins: [skipBarrels(), keepModuleUrl(dir), checkResolvable(dir), asciiOnly()],
   });
-  await build.write({ ...OUTPUT, dir });
+  await build.write({ ...OUTPUT, keepNames: true, dir });
 }
 
 /**
@@ -44,7 +44,13 @@ export async function bundleLibrary(directory, { exports }) {
     external: /^(?![./])/,
     plugins: [withSourceMaps(), keepModuleUrl(dir)],
   });
-  await build.write({ ...OUTPUT, dir, sourcemap: true, sourcemapExcludeSources: true });
+  await build.write({
+    ...OUTPUT,
+    keepNames: true,
+    dir,
+    sourcemap: true,
+    sourcemapExcludeSources: true,
+  });
 }
 
 /** Makes the bundle's source map lead to the TypeScript files. */

@@ -120,6 +120,8 @@ describe("the server archive", () => {
       expect(await shell.run("curl -fsSL 127.0.0.1:7101")).toContain("console.js");
       expect(await shell.run("curl -fsS 127.0.0.1:7101/console/console.js")).toContain("fetch(");
       await shell.stopLast();
+      // This command reads the .proto files of the package.
+      await shell.run("dt log dump .dt-data/node-1");
     },
   );
 
