@@ -165,7 +165,9 @@ it("gives a schema the spelling that it names, and no other", async () => {
   const nested = z.strictObject({ db: z.object({ host: z.string(), port: z.int().default(1) }) });
   const flat = z.object({ "db.host": z.string(), "db.port": z.int().default(1) });
   expect(await node(["flat"], z.object(nested.shape))).toEqual({ db: { host: "a", port: 80 } });
-  expect(await node(["nested", "flat"], nested)).toEqual({ db: { host: "a", port: 80 } });
+  expect(await node(["nested", "flat"], z.object(nested.shape))).toEqual({
+    db: { host: "a", port: 80 },
+  });
   expect(await node(["flat"], flat.strict())).toEqual({ "db.host": "a", "db.port": 80 });
   expect(await node(["flat", "nested"], flat)).toEqual({ "db.host": "b", "db.port": 80 });
   expect(await node(["flat"], z.record(z.string(), z.string()))).toEqual({
@@ -187,9 +189,20 @@ it("keeps the structure and the types of YAML, before or after a properties file
       JSON.parse(body),
     ),
   ).toEqual([
-    { db: { host: "b", pool: "1" }, hosts: ["c"], debug: true, port: 1 },
-    { db: { host: "a", pool: "1" }, hosts: ["a", "b"], debug: false, port: 2 },
+    { db: { host: "b" }, "db.pool": "1", hosts: ["c"], debug: true, port: 1 },
+    { db: { host: "a" }, "db.pool": "1", hosts: ["a", "b"], debug: false, port: 2 },
   ]);
+});
+
+it("keeps a section under an empty one, but not under an explicit null", async () => {
+  const files = { "full.yaml": "a: {x: 1}\nb: {x: 1}", "later.yaml": "a:\n#  x: 2\nb: null" };
+  Object.entries(files).forEach(([name, content]) => writeFileSync(join(cwd, name), content));
+  await config("publish both --from full.yaml --from later.yaml");
+  await config("publish full --from full.yaml");
+  await config("publish later --from later.yaml");
+  for (const path of ["both", "later?base=full"]) {
+    expect(JSON.parse(await http(`config/${path}`))).toEqual({ a: { x: 1 }, b: null });
+  }
 });
 
 it("keeps the order of two spellings in the cache", async () => {

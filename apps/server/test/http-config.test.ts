@@ -142,7 +142,7 @@ it("merges a base, wakes a poll for its release, and reports to both namespaces"
   await listed(base, [{ id: "a", release: 1 }]);
   await publish("layers/base", { "db/pool": "2" });
   const next = await poll;
-  expect(JSON.parse(next.body)).toEqual({ db: { host: "b", pool: 2 } });
+  expect(JSON.parse(next.body)).toEqual({ db: { pool: 2 }, "db.host": "b" });
   expect((await get(path, { after: next })).status).toBe(304);
   await listed(base, [{ release: 2, status: "current" }]);
   await listed(own, [{ release: 1, status: "current" }]);

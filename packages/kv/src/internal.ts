@@ -27,7 +27,8 @@ export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./serv
 export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/values/spelled-number.ts";
 export { packValues, unpackValues, type PackedValues } from "./releases/values/stored-values.ts";
 export * from "./releases/values/overriders.ts";
-export { keepType, typedValue, typeOf } from "./releases/values/value-type.ts";
+export { asVariable } from "./releases/values/merge-values.ts";
+export { isNull, keepType, typedValue, typeOf } from "./releases/values/value-type.ts";
 export { replaceFile } from "./settings/replace-file.ts";
 export { mergeValues, mergeValuesInTurns } from "./releases/values/merge-values.ts";
 export { SettingsFile, type KeptSettings } from "./settings/settings-file.ts";

@@ -6,7 +6,7 @@ import { excessOf } from "../documents/input-limits.ts";
 import { parseYaml } from "../documents/parse-yaml.ts";
 import { readYamlDocument } from "../documents/read-yaml.ts";
 import { startReading } from "../documents/reading.ts";
-import { isTreeList, isTreeMap, type Tree } from "../documents/tree.ts";
+import { BLANK, isTreeList, isTreeMap, type Tree } from "../documents/tree.ts";
 
 /** A parsed configuration file, with the position of each value. */
 export interface ConfigDocument {
@@ -48,6 +48,9 @@ function toPlain(tree: Tree): unknown {
   }
   if (isTreeList(tree)) {
     return tree.map(toPlain);
+  }
+  if (tree === BLANK) {
+    return null;
   }
   if (Buffer.isBuffer(tree)) {
     const number = canonicalOf(tree);

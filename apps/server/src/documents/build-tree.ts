@@ -5,11 +5,12 @@ import {
   itemsOf,
   leafOf,
   readSegment,
+  typeOf,
   type Branch,
   type Scalar,
 } from "@dt/kv/internal";
 import { tooDeep } from "./too-deep.ts";
-import type { MapKey, Tree, TreeProblem } from "./tree.ts";
+import { BLANK, type MapKey, type Tree, type TreeProblem } from "./tree.ts";
 
 /** One stored node below the exported directory. */
 interface ListedNode {
@@ -42,7 +43,7 @@ export function buildTree(
 
 function treeOf(node: Buffer | Branch<Buffer>, path: string, problems: TreeProblem[]): Tree {
   if (!(node instanceof Map)) {
-    return leafOf(node);
+    return typeOf(node) === "blank" ? BLANK : leafOf(node);
   }
   const children = new Map<string, Tree>();
   for (const [segment, child] of node) {

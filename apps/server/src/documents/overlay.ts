@@ -1,5 +1,5 @@
 import { keepType, overlayLayers } from "@dt/kv/internal";
-import { isTreeMap, type MapKey, type Tree } from "./tree.ts";
+import { BLANK, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 /** Merges one or more documents by `overlayLayers`. `onReplaced` receives each overridden path, and the index of the document that overrides it. */
 export function overlay(
@@ -9,7 +9,7 @@ export function overlay(
   return overlayLayers<MapKey, Tree>(documents, {
     sectionOf: (tree) => (isTreeMap(tree) ? tree : null),
     toSection: (map) => map,
-    isBlank: (tree) => tree === null,
+    isBlank: (tree) => tree === BLANK,
     replace(earlier, later) {
       const isTyped = typeof earlier === "number" || typeof earlier === "boolean";
       const old = isTyped ? Buffer.from(String(earlier)) : earlier;

@@ -16,7 +16,7 @@ import { MAX_LEAVES, TOO_MANY_LEAVES } from "./input-limits.ts";
 import { parseYaml } from "./parse-yaml.ts";
 import type { Reading } from "./reading.ts";
 import { readInexact, readNumber } from "./read-number.ts";
-import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
+import { BLANK, isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 const STRING_TAG = "tag:yaml.org,2002:str";
 /** The special words of YAML 1.2. */
@@ -165,7 +165,7 @@ class YamlReader {
       } else if (map.has(name)) {
         this.#reject(key, `duplicate key ${String(name)}`);
       } else {
-        map.set(name, this.read(value));
+        map.set(name, isEmpty(value) ? BLANK : this.read(value));
       }
     }
     // The map's own keys win, wherever the merge key is.
@@ -271,6 +271,10 @@ function exactKeyOf(key: unknown): Buffer | null {
   return isScalar(key) && key.tag === STRING_TAG && typeof key.value === "string"
     ? exactKey(key.value)
     : null;
+}
+
+function isEmpty(node: unknown): boolean {
+  return isScalar(node) && node.value === null && node.source === "" && node.tag === undefined;
 }
 
 function isMergeKey(key: unknown): boolean {

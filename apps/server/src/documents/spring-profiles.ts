@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { matchesProfiles, PROFILE_OPERATOR } from "./profile-expression.ts";
 import { ON_PROFILE, type SpringDocument } from "./spring-order.ts";
 import type { Reading } from "./reading.ts";
-import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
+import { BLANK, isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 /** Assigns the documents of the files to applications and profiles. */
 export type Grouping = (
@@ -155,7 +155,9 @@ function withoutConditions(
     }
     for (const each of isTreeList(tree) ? tree : [tree]) {
       // A nested collection becomes an invalid expression.
-      found.push(isTreeList(each) || isTreeMap(each) ? "(" : String(each ?? ""));
+      found.push(
+        isTreeList(each) || isTreeMap(each) ? "(" : String(each === BLANK ? "" : (each ?? "")),
+      );
     }
     return undefined;
   }

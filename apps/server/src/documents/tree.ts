@@ -1,4 +1,4 @@
-import type { Scalar } from "@dt/kv/internal";
+import { typedValue, type Scalar } from "@dt/kv/internal";
 
 /**
  * The contents of a document. Maps are `Map`s, so that keys keep their type and none is special to
@@ -11,6 +11,9 @@ export type Tree = Scalar | Exact | readonly Tree[] | TreeMap;
  * `spelledNumber`, or a key segment that no other key encodes to.
  */
 export type Exact = Buffer;
+
+/** An empty YAML value. It is a null, but does not replace the section of an earlier layer. */
+export const BLANK: Exact = typedValue("null", "blank");
 
 export type MapKey = Scalar | Exact;
 

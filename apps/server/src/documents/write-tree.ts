@@ -3,7 +3,7 @@ import { writeYaml } from "./write-yaml.ts";
 import type { TreeFormat } from "./source-format.ts";
 import { tooDeep } from "./too-deep.ts";
 import { toJsonKey, toJsonTag } from "./json-tags.ts";
-import { isTreeList, isTreeMap, type Tree, type TreeProblem, type TreeMap } from "./tree.ts";
+import { BLANK, isTreeList, isTreeMap, type Tree, type TreeProblem, type TreeMap } from "./tree.ts";
 
 const INDENT = "  ";
 
@@ -25,7 +25,7 @@ function writeJson(tree: Tree, problems: TreeProblem[], path = "", margin = ""):
     return JSON.stringify(tree);
   }
   if (Buffer.isBuffer(tree)) {
-    return toJsonTag(tree);
+    return tree === BLANK ? "null" : toJsonTag(tree);
   }
   if (typeof tree === "number" && !Number.isFinite(tree)) {
     problems.push({ path, message: `JSON cannot represent ${plainText(tree)}` });

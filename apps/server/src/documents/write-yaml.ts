@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { Document, Scalar, visit, type ScalarTag } from "yaml";
-import type { Tree } from "./tree.ts";
+import { BLANK, type Tree } from "./tree.ts";
 
 /* The following patterns match strings that some YAML version or common parser reads as another type. */
 
@@ -54,7 +54,10 @@ export function writeYaml(tree: Tree): string {
 
 function style(node: Scalar): void {
   const { value } = node;
-  if (value instanceof Uint8Array) {
+  if (value === BLANK) {
+    node.value = null;
+    node.source = "";
+  } else if (value instanceof Uint8Array) {
     node.type = Scalar.QUOTE_DOUBLE;
     if (isUtf8(value)) {
       node.value = Buffer.from(value).toString("utf8");

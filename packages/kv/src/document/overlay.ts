@@ -3,8 +3,8 @@ export interface LayerRules<K, T> {
   /** Returns the entries of a map, and null for a list or a value. */
   sectionOf(node: T): ReadonlyMap<K, T> | null;
   toSection(entries: Map<K, T>): T;
-  /** Whether the node is a null from a file. YAML reads a section whose lines are all commented out as one. */
-  isBlank(node: T): boolean;
+  /** Whether the node is an empty YAML value, such as a section whose lines are all commented out. */
+  isBlank?(node: T): boolean;
   /** Returns what takes the place of `earlier`. Default: `later`. */
   replace?(earlier: T, later: T): T;
   /** Receives each path at which a layer replaces a node, and the index of that layer. */
@@ -24,7 +24,7 @@ export function overlayLayers<K, T>(layers: readonly T[], rules: LayerRules<K, T
     let sections: Layered<ReadonlyMap<K, T>>[] = [];
     for (const [i, [node, layer]] of nodes.entries()) {
       const section = rules.sectionOf(node);
-      if (sections.length === 0 || (section === null && !rules.isBlank(node))) {
+      if (sections.length === 0 || (section === null && rules.isBlank?.(node) !== true)) {
         [winner, sections] = [rules.replace?.(winner, node) ?? node, []];
         if (i > 0) {
           rules.onReplaced?.(path, layer);

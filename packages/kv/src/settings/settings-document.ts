@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { isRecord } from "@dt/codec/internal";
 import { pace } from "@dt/rpc/internal";
 import { addNode, listOf, unpadded, type Branch } from "../document/branch.ts";
 import { indexOf, nameOf, unescapeSegment } from "../document/key-segment.ts";
@@ -32,7 +33,7 @@ export class SettingsDocument {
   readonly #unlisted: Branch<Leaf>;
 
   /**
-   * With `prefersSpelling`, a `spelledNumber` is a string unless the schema rejects that. The top-level names of `unlisted` that
+   * With `prefersSpelling`, a `spelledNumber` is a string unless the schema rejects that. The names of `unlisted` that
    * `values` lacks become properties that are not enumerable, so only a schema that names them sees them.
    */
   constructor(
@@ -62,11 +63,7 @@ export class SettingsDocument {
   toObject(others: readonly (readonly PropertyKey[])[] = []): unknown {
     const paths = new Set(others.map(joinPath));
     const document = toPlain(this.#root, "", paths) as object;
-    for (const [name, value] of Object.entries(toPlain(this.#unlisted, "", paths) as object)) {
-      if (!(name in document)) {
-        Object.defineProperty(document, name, { value, writable: true, configurable: true });
-      }
-    }
+    addUnlisted(document, toPlain(this.#unlisted, "", paths) as object);
     return document;
   }
 }
@@ -80,6 +77,19 @@ function addValues(
     addNode(root, key, value === null ? null : read(value));
   }
   return root;
+}
+
+function addUnlisted(section: object, unlisted: object): void {
+  for (const [name, value] of Object.entries(unlisted)) {
+    if (!(name in section)) {
+      Object.defineProperty(section, name, { value, writable: true, configurable: true });
+    } else if (Object.hasOwn(section, name)) {
+      const own: unknown = Reflect.get(section, name);
+      if (isRecord(own) && isRecord(value) && !Buffer.isBuffer(own)) {
+        addUnlisted(own, value);
+      }
+    }
+  }
 }
 
 function toPlain(node: Part, path: string, others: ReadonlySet<string>): unknown {

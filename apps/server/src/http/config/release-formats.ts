@@ -1,6 +1,8 @@
 import type { StoredValues } from "@dt/kv";
 import {
+  asVariable,
   hasSpelledNumbers,
+  isNull,
   mergeValuesInTurns,
   toDocument,
   typedValue,
@@ -67,7 +69,8 @@ export async function releaseVariables(
   const spelled = new Set(
     [...values].flatMap(([key, value]) => (typeOf(value) === "variable" ? key : [])),
   );
-  return variablesOf(await untypedDocumentOf(values, schema), prefix, spelled);
+  const latest = new Map(Array.from(values, ([key, value]) => [key, value && asVariable(value)]));
+  return variablesOf(await untypedDocumentOf(latest, schema), prefix, spelled);
 }
 
 /** A format without types needs the schema only to choose between the string `1.10` and the number 1.1. */
@@ -80,7 +83,7 @@ function asText(value: Buffer | null): Buffer | null {
   const type = typeOf(value);
   return value === null || type === undefined
     ? value
-    : typedValue(type === "null" ? "" : value, "text");
+    : typedValue(isNull(value) ? "" : value, "text");
 }
 
 /** Decoding, converting and writing a release are separate steps of the scheduler. */

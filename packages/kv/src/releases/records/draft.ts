@@ -13,7 +13,7 @@ import {
   type ValueJson,
 } from "../values/stored-values.ts";
 import { overridersOf, propertyOf, withOverriders } from "../values/overriders.ts";
-import { typedValue, typeOf } from "../values/value-type.ts";
+import { isNull, typedValue, typeOf } from "../values/value-type.ts";
 
 /** An edit of the next release. Each edit replaces the key and everything below it. */
 export type DraftEdit =
@@ -137,7 +137,7 @@ function markSpellings(values: Map<string, Buffer | null>, edited: readonly stri
 function inheritType(value: Buffer | null, old: Buffer | null | undefined): Buffer | null {
   const type = typeOf(old);
   const isOwn = value === null || markOf(value).length > 0;
-  return isOwn || type === undefined || type === "null" ? value : typedValue(value, type);
+  return isOwn || type === undefined || isNull(old) ? value : typedValue(value, type);
 }
 
 /** Returns the key and its parents. */

@@ -3,25 +3,31 @@ import { pace } from "@dt/rpc/internal";
 import { addNode, listOf, type Branch } from "../../document/branch.ts";
 import { overlayLayers, type LayerRules } from "../../document/overlay.ts";
 import { complete, Slice, type Job } from "../../store/work.ts";
-import { propertyOf, unitOf } from "./overriders.ts";
-import { mayBeRespelled, Spellings, withLastSpellings } from "./spellings.ts";
+import { overridersOf, propertyOf, unitOf, withOverriders } from "./overriders.ts";
+import {
+  MAX_STEPS,
+  mayBeRespelled,
+  sparseLists,
+  Spellings,
+  withLastSpellings,
+} from "./spellings.ts";
 import type { StoredValues } from "./stored-values.ts";
-import { keepType, typeOf } from "./value-type.ts";
+import { keepType, typedValue, typeOf } from "./value-type.ts";
 
 type Part = Branch<Buffer> | Buffer;
 
 const RULES: LayerRules<string, Part> = {
   sectionOf: (part) => (part instanceof Map && listOf(part) === null ? part : null),
   toSection: (branch) => branch,
-  isBlank: (part) => !(part instanceof Map) && typeOf(part) === "null",
 };
 
 const KEYS_PER_STEP = 1024;
-const VARIABLE = /^[A-Z_][A-Z\d_]*$/u;
+/** The values that a later namespace overrides only as environment variables. */
+const AS_VARIABLE = new WeakMap<Buffer, Buffer>();
 
 /**
  * Merges the values of one or more namespaces by `overlayLayers`. The spellings `db/host` and `db.host` are one setting, which the
- * result has once. A variable such as `DB_HOST` remains a key, and shares the last value with the setting of that name.
+ * result has once. A variable of an env file, such as `DB_HOST`, remains a key, and overrides the earlier setting of that name.
  */
 export function mergeValues(layers: readonly StoredValues[]): StoredValues {
   return complete(merge(layers), new Slice(0));
@@ -41,10 +47,16 @@ export async function mergeValuesInTurns(layers: readonly StoredValues[]): Promi
   }
 }
 
+/** Returns what a result of `mergeValues` puts in the environment. Of two keys with one variable, the later namespace wins. */
+export function asVariable(value: Buffer): Buffer {
+  return AS_VARIABLE.get(value) ?? value;
+}
+
 /** Yields for each key that it visits. */
 function* merge(given: readonly StoredValues[]): Job<StoredValues> {
   const isPlain = !given.some((values) => values.keys().some(mayBeRespelled));
-  const layers = isPlain ? given : given.map(withLastSpellings);
+  const filled = yield* withoutBlankSections(given);
+  const layers = isPlain ? filled : filled.map(withLastSpellings);
   const spellings = new Spellings();
   for (const values of isPlain ? [] : layers) {
     yield* spellings.add(values);
@@ -57,38 +69,62 @@ function* merge(given: readonly StoredValues[]): Job<StoredValues> {
   return merged;
 }
 
+/** Drops each blank whose section has settings in any layer. */
+function* withoutBlankSections(layers: readonly StoredValues[]): Job<readonly StoredValues[]> {
+  const isBlank = (value: Buffer | null): boolean => typeOf(value) === "blank";
+  if (!layers.some((values) => values.values().some(isBlank))) {
+    return layers;
+  }
+  const sections = new Set<string>();
+  for (const property of layers.flatMap((values) => Array.from(values.keys(), propertyOf))) {
+    yield;
+    for (const { index } of property.matchAll(/\./gu).take(MAX_STEPS)) {
+      sections.add(property.slice(0, index));
+    }
+  }
+  const isKept = ([key, value]: [string, Buffer | null]): boolean =>
+    !isBlank(value) || !sections.has(propertyOf(key));
+  return layers.map((values) => new Map([...values].filter(isKept)));
+}
+
 function* override(lower: StoredValues, upper: StoredValues): Job<StoredValues> {
   const units = new Set<string>();
-  const [all, variables] = [new Map<string, Buffer>(), new Map<string, Buffer>()];
+  const variables = new Map<string, Buffer>();
   const above: Branch<Buffer> = new Map();
   for (const [key, value] of upper) {
     yield;
     addNode(above, key, value && keepType(value, lower.get(key)));
     if (value !== null) {
       units.add(unitOf(propertyOf(key)));
-      all.set(variableOf(key), value);
-      if (isVariable(key, value)) {
-        variables.set(variableOf(key), value);
-      }
+      variables.set(variableOf(key), value);
     }
   }
+  const replaced = units.difference(yield* sparseLists(upper));
   const below: Branch<Buffer> = new Map();
   for (const [key, value] of lower) {
     yield;
     if (value === null) {
       addNode(below, key, null);
-    } else if (!units.has(unitOf(propertyOf(key)))) {
-      // Only its own spelling overrides a variable such as `no_proxy`.
-      const others = typeOf(value) === "variable" ? null : variables;
-      const same = VARIABLE.test(key) ? all : others;
-      addNode(below, key, keepType(same?.get(variableOf(key)) ?? value, value));
+    } else if (!replaced.has(unitOf(propertyOf(key)))) {
+      addNode(below, key, withVariable(key, value, variables.get(variableOf(key))));
     }
   }
   return collect(overlayLayers([below, above], RULES), "", new Map());
 }
 
-function isVariable(key: string, value: Buffer): boolean {
-  return VARIABLE.test(key) || typeOf(value) === "variable";
+/** `later` is the value of a later key that becomes the same environment variable. */
+function withVariable(key: string, value: Buffer, later: Buffer | undefined): Buffer {
+  const isVariable = typeOf(value) === "variable";
+  // Only its own spelling overrides a variable such as `no_proxy`.
+  if (later === undefined || (isVariable && key !== variableOf(key))) {
+    return value;
+  }
+  if (typeOf(later) === "variable" && !isVariable) {
+    return keepType(typedValue(later, "text"), value);
+  }
+  const copy = withOverriders(value, overridersOf(value));
+  AS_VARIABLE.set(copy, later);
+  return copy;
 }
 
 function variableOf(key: string): string {

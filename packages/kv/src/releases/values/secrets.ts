@@ -2,7 +2,7 @@ import { nameOf } from "../../document/key-segment.ts";
 import { KvError } from "../../errors.ts";
 import type { ReleaseState } from "../records/release-state.ts";
 import type { StoredValues, ValueChange } from "./stored-values.ts";
-import { typeOf } from "./value-type.ts";
+import { isNull } from "./value-type.ts";
 
 /** Replaces a secret value of any length. */
 export const MASK = "******";
@@ -100,5 +100,5 @@ function mask<T extends Buffer | null | undefined>(value: T): Buffer | T {
 
 /** Whether this is a value other than null or the empty string. */
 export function hasContent(value: Buffer | null | undefined): boolean {
-  return value instanceof Buffer && value.length > 0 && typeOf(value) !== "null";
+  return value instanceof Buffer && value.length > 0 && !isNull(value);
 }

@@ -10,7 +10,7 @@ const PATH = /^[^.[\]]+(?:\.[^.[\]]+|\[(?:0|[1-9]\d{0,8})\])+$/u;
 const STEP = /\[\d+\]|\.?[^.[]+/gu;
 const INDEX = /\[(\d+)\]/gu;
 /** Longer paths remain names, which bounds the work for a key. */
-const MAX_STEPS = 32;
+export const MAX_STEPS = 32;
 
 /** Whether a key can be another spelling of a key. Most have only one. */
 export function mayBeRespelled(key: string): boolean {
@@ -24,7 +24,7 @@ function isFlatPath(key: string, value: Buffer | null): boolean {
   return !isSection && typeOf(value) !== "variable" && PATH.test(nameOf(head));
 }
 
-/** Of two spellings in one release, the more nested one remains, with the value of the later one. An overridden list is dropped. */
+/** Of two spellings in one release, the more nested one remains, with the value of the later one. An overridden list is dropped, unless the later one has gaps. */
 export function withLastSpellings(values: StoredValues): StoredValues {
   const isLost = (value: Buffer | null): boolean => overridersOf(value).includes("");
   const lost = new Set(
@@ -33,6 +33,8 @@ export function withLastSpellings(values: StoredValues): StoredValues {
   if (lost.size === 0) {
     return values;
   }
+  const winners = new Map([...values].filter(([, value]) => !isLost(value)));
+  const sparse = complete(sparseLists(winners), new Slice(0));
   const settings = Map.groupBy(values, ([key]) => propertyOf(key));
   return new Map(
     settings.entries().flatMap(([property, all]): [string, Buffer | null][] => {
@@ -42,7 +44,10 @@ export function withLastSpellings(values: StoredValues): StoredValues {
       const winner = all.findLast(([, value]) => value !== null && !isLost(value))?.[1];
       const old = all.find(([, value]) => isLost(value))?.[1];
       const [key] = all.reduce((best, each) => (depthOf(each[0]) > depthOf(best[0]) ? each : best));
-      return winner ? [[key, keepType(winner, old)]] : all.filter(([, value]) => value === null);
+      const isKept = sparse.has(unitOf(property));
+      return winner
+        ? [[key, keepType(winner, old)]]
+        : all.filter(([, value]) => isKept || value === null);
     }),
   );
 }
@@ -51,7 +56,7 @@ export function withLastSpellings(values: StoredValues): StoredValues {
 export class Spellings {
   /** The key with the most segments for each value, section and list. Flat paths are not included. */
   readonly #nested = new Map<string, string>();
-  /** The properties that have a value other than a blank, and those that are a section with keys. */
+  /** The properties that have a value, and those that are a section with keys. */
   readonly #values = new Set<string>();
   readonly #sections = new Set<string>();
 
@@ -60,7 +65,7 @@ export class Spellings {
     const seen = new Set<string>();
     for (const [key, value] of values) {
       yield;
-      if (value !== null && typeOf(value) !== "null") {
+      if (value !== null) {
         this.#values.add(propertyOf(key));
       }
       const steps = isFlatPath(key, value) || typeOf(value) === "variable" ? [] : stepsOf(key);
@@ -78,8 +83,8 @@ export class Spellings {
   }
 
   /**
-   * Returns the values with each setting under its most nested spelling. A flat path moves into the section that it names. Without
-   * such a section it remains one name, unless `nestsAll` is set. A key also stays where a move would displace another setting.
+   * Returns the values with each setting under its most nested spelling. A name with dots that has no other
+   * spelling remains one name, unless `nestsAll` is set. A key also stays where a move would displace another setting.
    * If a release does not record which of two spellings is the later one, the flatter one wins.
    */
   *unify(values: StoredValues, nestsAll: boolean = false): Job<StoredValues> {
@@ -94,35 +99,37 @@ export class Spellings {
     const kinds = new Map<string, Kind | "value">();
     for (const { key, value, to } of moves.toSorted((a, b) => a.rank - b.rank)) {
       yield;
-      const isBlank = typeOf(value) === "null";
       const isFree =
         to === key ||
-        ((isBlank || (kinds.get(to) ?? "value") === "value") &&
+        ((kinds.get(to) ?? "value") === "value" &&
           stepsOf(to).every(
             ([parent, kind]) => parent === "" || (kinds.get(parent) ?? kind) === kind,
           ));
       const at = isFree ? to : key;
       unified.set(at, value);
       stepsOf(at).forEach(([parent, kind]) => kinds.set(parent, kind));
-      if (value !== null && !isBlank) {
+      if (value !== null) {
         kinds.set(at, "value");
       }
     }
-    // A blank gives way to the keys that have moved below it.
-    return new Map([...unified].filter(([key]) => (kinds.get(key) ?? "value") === "value"));
+    return unified;
   }
 
   #target(key: string, value: Buffer | null, sparse: Set<string>, nestsAll: boolean): string {
-    const [type, property] = [typeOf(value), propertyOf(key)];
+    const property = propertyOf(key);
+    const nested = this.#nested.get(unitOf(property)) ?? key;
+    const hasOtherSpelling = !`${key}/`.startsWith(`${nested}/`);
     if (
       value === null ||
-      type === "variable" ||
-      (type !== "null" && this.#sections.has(property))
+      typeOf(value) === "variable" ||
+      this.#sections.has(property) ||
+      sparse.has(unitOf(property)) ||
+      !(hasOtherSpelling || nestsAll)
     ) {
       return key;
     }
     const [head = ""] = key.split("/", 1);
-    return isFlatPath(key, value) && !sparse.has(unitOf(property))
+    return isFlatPath(key, value)
       ? this.#nest(head, nestsAll) + key.slice(head.length)
       : this.#respell(key);
   }
@@ -190,7 +197,7 @@ function depthOf(key: string): number {
 }
 
 /** Returns the outermost lists that have a gap, such as `codes[404]`. As a list, it would lose its indexes. */
-function* sparseLists(values: StoredValues): Job<Set<string>> {
+export function* sparseLists(values: StoredValues): Job<Set<string>> {
   const lists = new Map<string, Set<number>>();
   for (const property of values.keys().map(propertyOf)) {
     yield;

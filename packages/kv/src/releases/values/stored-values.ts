@@ -38,7 +38,7 @@ export function fromValueJson(value: ValueJson): Buffer | null {
 }
 
 /** The shortest form of a `spelledNumber`, or the type of a `typedValue`. Earlier versions ignore what they do not know. */
-export type MarkJson = string | { readonly type: ValueType };
+export type MarkJson = string | { readonly type: ValueType; readonly isBlank?: true };
 
 /** A key and its value in JSON. */
 export type EntryJson = readonly [
@@ -50,6 +50,10 @@ export type EntryJson = readonly [
 
 export function markOf(value: Buffer | null): [] | [MarkJson] {
   const [canonical, type] = [canonicalOf(value), typeOf(value)];
+  if (type === "blank") {
+    // 0.6.0 must read it as a null.
+    return [{ type: "null", isBlank: true }];
+  }
   const typed: [] | [MarkJson] = type === undefined ? [] : [{ type }];
   return canonical === undefined ? typed : [canonical];
 }
@@ -60,7 +64,7 @@ export function withMark(value: Buffer | null, mark: MarkJson | undefined): Buff
   }
   return typeof mark === "string"
     ? spelledNumber(String(value), mark)
-    : typedValue(value, mark.type);
+    : typedValue(value, mark.isBlank ? "blank" : mark.type);
 }
 
 export function toJsonEntry([key, value]: readonly [string, Buffer | null]): EntryJson {

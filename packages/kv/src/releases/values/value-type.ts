@@ -3,9 +3,9 @@ import { canonicalOf } from "./spelled-number.ts";
 
 /**
  * What the source of a value says beyond its bytes. `text` is a string, whatever it looks like. `null` is a null, and not the
- * word. `variable` is a variable of an env file, whose name keeps its spelling. Earlier versions ignore the type.
+ * word. `blank` is the null of an empty YAML value, such as a section whose lines are all commented out. `variable` is a variable of an env file, whose name keeps its spelling. Earlier versions ignore the type.
  */
-export type ValueType = "text" | "null" | "variable";
+export type ValueType = "text" | "null" | "blank" | "variable";
 
 const TYPES = new WeakMap<Buffer, ValueType>();
 
@@ -18,6 +18,10 @@ export function typedValue(text: string | Buffer, type: ValueType): Buffer {
 
 export function typeOf(value: Buffer | null | undefined): ValueType | undefined {
   return value instanceof Buffer ? TYPES.get(value) : undefined;
+}
+
+export function isNull(value: Buffer | null | undefined): boolean {
+  return typeOf(value) === "null" || typeOf(value) === "blank";
 }
 
 /** A properties file has only text. Text that overrides a number or a boolean is one too, if it can be. */

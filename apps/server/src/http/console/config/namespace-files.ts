@@ -1,6 +1,7 @@
 import { KvError, type DraftEdit, type ReleaseState, type StoredValues } from "@dt/kv";
 import {
   diffValues,
+  hasContent,
   isSecret,
   keepSecrets,
   MASK,
@@ -72,7 +73,7 @@ function masked(state: ReleaseState, reveal: boolean): StoredValues {
   return new Map(
     Array.from(state.values, ([key, value]) => [
       key,
-      value !== null && isSecret(key, secrets) ? maskOf(key) : value,
+      hasContent(value) && isSecret(key, secrets) ? maskOf(key) : value,
     ]),
   );
 }
