@@ -66,11 +66,9 @@ export class SocketReader {
   }
 
   start(): void {
-    // Delivers the bytes that arrived with the handshake, and all TLS data.
+    // Delivers the bytes that arrived with the handshake.
     this.#socket.on("data", this.#onData);
-    if (this.#pace === null) {
-      readIntoMemory(this.#socket, this.#onRead);
-    }
+    readIntoMemory(this.#socket, this.#onRead);
     this.#socket.resume();
   }
 
@@ -87,20 +85,21 @@ export class SocketReader {
 
   readonly #onData = (chunk: Buffer): void => {
     this.#onRead(chunk, chunk.length);
-    // The pace would resume the socket at the end of the turn.
-    if (this.#throttle?.isPaused !== true) {
-      this.#pace?.took(chunk.length);
-    }
   };
 
   readonly #onRead = (bytes: Buffer, length: number): void => {
     if (this.#isStopped) {
       return;
     }
+    const { framesIn } = this.#counters;
     if (this.#throttle === null) {
       this.#process(bytes, length, performance.now());
     } else {
       this.#throttle.push(bytes, length);
+    }
+    // The pace would resume the socket at the end of the turn.
+    if (this.#counters.framesIn > framesIn && this.#throttle?.isPaused !== true) {
+      this.#pace?.took(this.#counters.framesIn - framesIn);
     }
   };
 

@@ -1,7 +1,8 @@
 // Hot path: per chunk. Bench: bench/echo.bench.ts. No closures, no promises.
 import { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 
-/** Enough for one turn's frames on a quiet connection. */
+/** Enough for one turn's frames on a quiet connection, and for a TLS record, which is the most that TLS delivers at a time. */
 const FIRST_BYTES = 16 * 1024;
 /** The most that Node reads at a time. */
 const MAX_BYTES = 64 * 1024;
@@ -45,6 +46,7 @@ export function readIntoMemory(socket: Socket, take: Take): boolean {
     return false;
   }
   let memory = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  const maxBytes = socket instanceof TLSSocket ? FIRST_BYTES : MAX_BYTES;
   let isFull = false;
   const slots = socket as unknown as Record<symbol, unknown>;
   slots[SLOTS.memory] = memory;
@@ -53,7 +55,7 @@ export function readIntoMemory(socket: Socket, take: Take): boolean {
     take(bytes, length);
   };
   slots[SLOTS.next] = (): Buffer | null => {
-    const isTooSmall = isFull && memory.length < MAX_BYTES;
+    const isTooSmall = isFull && memory.length < maxBytes;
     if (!isKept && !isTooSmall) {
       return null;
     }
