@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readAudit } from "@dt/cluster/internal";
+import { connect } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { startCluster } from "@dt/server";
 import { until } from "@dt/test-kit";
@@ -31,8 +32,16 @@ const AUDITED: readonly (readonly [command: string, words: string, record: RegEx
   ["mq queue set", "orders mail --concurrency 2", /^queue orders mail .*"concurrency":2/u],
   ["mq queue pause", "orders mail", /^queue orders mail \{"isPaused":true\}$/u],
   ["mq queue resume", "orders mail", /^queue orders mail \{"isPaused":false\}$/u],
-  ["mq job remove", "orders --at 0/1 --queue mail", /^delete-jobs orders removed the job at 0\/1/u],
-  ["mq job run", "orders a --queue mail", /^retry-jobs orders promoted the job at 0\/0 of mail$/u],
+  [
+    "mq job remove",
+    "orders --at 0/1 --queue mail",
+    /^delete-jobs orders removed the job "b" at 0\/1/u,
+  ],
+  [
+    "mq job run",
+    "orders a --queue mail",
+    /^retry-jobs orders promoted the job "a" at 0\/0 of mail$/u,
+  ],
   ["mq job abort", "orders c --queue mail", /^delete-jobs orders canceled the job .* of mail$/u],
   ["mq queue drain", "orders mail", /^delete-jobs orders drained the .* jobs of mail$/u],
   ["mq queue delete", "orders mail --yes", /^delete-jobs orders deleted the queue mail$/u],
@@ -122,3 +131,24 @@ it("records each audited command", async () => {
       .toContainEqual(expect.stringMatching(record));
   }
 }, 600_000);
+
+it("records no request that has changed nothing", async () => {
+  await using mq = await connect(cluster.endpoints, { timeoutMs: 60_000 });
+  await mq.createTopic("idle", { partitions: 1, replicas: 1 });
+  const queue = mq.topic<string>("idle").queue("q");
+  const gone = await queue.send("x", { id: "a" });
+  await queue.remove(gone);
+  for (const job of [gone, "a"]) {
+    for (const action of ["remove", "retry", "runNow", "cancel"] as const) {
+      expect(await queue[action](job)).toBe(false);
+    }
+  }
+  await queue.drain();
+  await mq.schedules("idle").remove("absent");
+  await queue.pause();
+  const details = async (): Promise<string[]> =>
+    (await readAudit(raft, { target: "idle", limit: 20 }))
+      .filter(({ action }) => action !== "topic")
+      .map(({ detail }) => detail);
+  await expect.poll(details).toEqual(['q {"isPaused":true}', 'removed the job "a" at 0/0 of q']);
+});

@@ -210,6 +210,7 @@ test("each action has one record that names its object, however many nodes and p
     await expectRecord('queue mail send {"isPaused":true}');
   }
   for (const id of ["a", "b"]) {
+    await queue.send(id, { id });
     await queue.cancel(id);
     await expectRecord(`delete-jobs mail canceled the job "${id}" of send`);
   }
@@ -230,7 +231,7 @@ test("a reader cannot push other records out of the trail", async () => {
     Array.from({ length: 300 }, (_, at) => recordReveal(raft, `web-${at >> 1}`, TIMEOUT_MS)),
   );
   const lines = await linesOf(raft);
-  expect([lines.length, new Set(lines).size]).toEqual([100, 100]);
+  expect([lines.length, new Set(lines).size]).toEqual([100, 50]);
 });
 
 test("old records are deleted", async () => {

@@ -158,7 +158,7 @@ test("a user with one prefix can open every page, and learns nothing about other
     ["Keys", "teams/shop/"],
     ["Configuration", "release 1"],
     ["Queue", "shop-readers"],
-    ["Jobs", "No work queues."],
+    ["Jobs", "No work queues that you may read."],
     ["Locks", "teams/shop/host"],
   ] as const) {
     await page.getByRole("link", { name: title, exact: true }).click();

@@ -80,6 +80,9 @@ export function registerMemberCommands(cluster: Command, context: CliContext): v
     .action((nodeId: number | undefined, options: GroupOptions) =>
       show(context, options, async (client, time) => {
         const { group } = options;
+        if (nodeId !== undefined) {
+          await new ClusterAdmin(client).checkMayLead(nodeId);
+        }
         const admin = new RaftAdmin(client, group);
         await admin.transferLeadership(nodeId ?? 0, { timeoutMs: time.leftMs() });
         return viewAfterwards(context.terminal, () => viewMembers(client, time, group));

@@ -40,6 +40,11 @@ const LOG_OUT_MS = 5000;
 const SESSION = "/console/session";
 let isEnded = false;
 let userName = "";
+let isRestricted = false;
+
+export function isUserRestricted(): boolean {
+  return isRestricted;
+}
 
 export function hasSessionEnded(): boolean {
   return isEnded;
@@ -47,6 +52,13 @@ export function hasSessionEnded(): boolean {
 
 /** CSRF token, sent with every request. Other origins cannot read it. */
 let token = "";
+
+/** Sent with every request, so that the polls after one click on Reveal get one audit record. */
+let revealId = "";
+
+export function beginReveal(): void {
+  revealId = Math.random().toString(36).slice(2);
+}
 
 export interface Request {
   readonly method?: "GET" | "PUT" | "POST" | "DELETE";
@@ -67,6 +79,7 @@ export async function ask<T>(path: string, request: Request = {}): Promise<T> {
     // Background polling must not keep the session alive.
     "Dt-Console": isUserActive() ? "1" : "idle",
     "Dt-Token": token,
+    "Dt-Reveal": revealId,
     ...request.headers,
   };
   const { timeoutMs = TIMEOUT_MS, ...init } = request;
@@ -137,7 +150,7 @@ export async function logOut(): Promise<void> {
 
 /** Sends all further requests as this user. */
 export function continueAs(user: User): void {
-  ({ token, user: userName } = user);
+  ({ token, user: userName, isRestricted = false } = user);
   isEnded = false;
   window.dispatchEvent(new Event(LOGGED_IN));
 }

@@ -147,6 +147,8 @@ export interface Entry {
 }
 
 export interface KeyView extends Reading {
+  /** The view includes every write up to this revision. */
+  readonly revision: number;
   /** The stores in which the user has a permission. */
   readonly stores: readonly string[];
   /** The store has no directories, so the listing has all keys that start with this key. */
@@ -296,6 +298,8 @@ export interface JobsOverview {
 }
 
 export interface JobSchedule {
+  /** Identifies the definition. A removal is conditional on this. */
+  readonly seen: string;
   readonly topic: string;
   readonly name: string;
   readonly cron: string;
@@ -338,7 +342,10 @@ export interface JobsPage {
 }
 
 /** Long texts are cut. */
-export interface ShownJob extends Pick<Message, "key" | "value" | "headers" | "timestampMs"> {
+export interface ShownJob extends Pick<
+  Message,
+  "isCut" | "key" | "value" | "headers" | "timestampMs"
+> {
   /** Names the job in an action: `partition/offset`, and for a dead job also the position of its dead letter after `@`. */
   readonly position: string;
   /** Sent back with a change, so that it cannot reach another job after a restore. */

@@ -10,7 +10,7 @@ import { Freshness } from "../ui/notice.tsx";
 import { Empty } from "../ui/empty.tsx";
 import { sentenceOf } from "./sentence.ts";
 
-const POLL_MS = 10_000;
+const POLL_MS = 5000;
 
 /** Shows the audit trail, newest first. */
 export function Audit() {

@@ -9,7 +9,7 @@ import { Freshness } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
 import { NamespacePage } from "./namespace-page.tsx";
 import { releaseName, targetText } from "./releases.ts";
-import { Empty } from "../ui/empty.tsx";
+import { Empty, noneText } from "../ui/empty.tsx";
 
 const PAGE_SIZE = 50;
 
@@ -44,7 +44,7 @@ function Namespaces() {
       {live.value?.rows.length === 0 ? (
         <Empty
           icon={SlidersHorizontal}
-          title={find === "" ? "No releases yet." : "No namespace matches."}
+          title={find === "" ? noneText("releases") : "No namespace matches."}
         >
           A namespace holds an application's settings, which you edit, compare and publish together.
         </Empty>

@@ -4,6 +4,7 @@ import type { Change, Hits, Preview } from "../api/responses.ts";
 import { useDebounced } from "../hooks/use-debounced.ts";
 import { useResponse } from "../hooks/use-response.ts";
 import { useTask } from "../hooks/use-task.ts";
+import { useUnsaved } from "../hooks/use-unsaved.ts";
 import { countText, namesText } from "../ui/count-text.ts";
 import { Notice } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
@@ -47,6 +48,8 @@ export function Rollout({
   const [replace, setReplace] = useState(false);
   const [isRolling, setRolling] = useState(repeats !== undefined);
   const { waves, healthyMs = 30_000, timeoutMs, maxFailures } = repeats ?? {};
+  const [comment, setComment] = useState("");
+  useUnsaved(comment !== "");
   const task = useTask();
   const mayRoll =
     mayPublish &&
@@ -79,13 +82,13 @@ export function Rollout({
   );
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
-    const comment = textField(event.currentTarget as HTMLFormElement, "comment");
     const seconds = Number(textField(event.currentTarget as HTMLFormElement, "healthy"));
     const plan = { waves, healthyMs: Math.round(seconds * 1000), timeoutMs, maxFailures };
     const rolling = mayRoll && isRolling ? plan : undefined;
     const action = release === undefined ? "publish" : "assign";
     task.run(async () => {
       if (proposal !== null && (await run({ action, comment, ...proposal, rolling }))) {
+        setComment("");
         onDone?.();
         if (rolling !== undefined || release === undefined) {
           // The status at the top shows the result.
@@ -149,7 +152,12 @@ export function Rollout({
       {preview === null ? null : <Effects preview={preview} />}
       <p class="inline">
         <label hidden={!mayPublish}>
-          Comment <input name="comment" placeholder="reason" />
+          Comment{" "}
+          <input
+            placeholder="reason"
+            value={comment}
+            onInput={({ currentTarget }) => setComment(currentTarget.value)}
+          />
         </label>
         <button
           type="submit"

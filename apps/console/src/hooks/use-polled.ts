@@ -1,6 +1,5 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { asApiError, type ApiError } from "../api/client.ts";
-import { isUserActive } from "../api/user-activity.ts";
 
 export interface Polled<T> {
   /** The latest response, or null before the first one. */
@@ -16,12 +15,13 @@ export interface Polled<T> {
 }
 
 const LATE_MS = 5000;
-/** An idle page polls less often, especially if a request is slow. */
-const IDLE_PAUSES = 5;
-const IDLE_SHARE = 1 / 500;
-const MOST_IDLE_MS = 30_000;
+/** The node logs denied requests, and permissions rarely change. */
+const DENIED_MS = 30_000;
 
-/** Polls while the page is visible, and immediately when it becomes visible again. `load` must be a stable function. */
+/**
+ * Polls while the page is visible, and immediately when it becomes visible again. Only a request
+ * detects a failure, so an idle page polls too. `load` must be a stable function.
+ */
 export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: number): Polled<T> {
   const [state, setState] = useState<Omit<Polled<T>, "refresh">>({
     value: null,
@@ -44,13 +44,10 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
     let isAsking = false;
     let last: T | null = null;
     let timer = 0;
-    /** An idle page does not poll before this time. */
-    let restMs = 0;
     const poll = async (): Promise<void> => {
       isAsking = true;
       window.clearTimeout(timer);
       const served = waiting.current.splice(0);
-      const startMs = performance.now();
       timer = window.setTimeout(() => setState((now) => ({ ...now, isLate: true })), LATE_MS);
       let error: ApiError | null = null;
       try {
@@ -62,30 +59,16 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
       window.clearTimeout(timer);
       isAsking = false;
       const endMs = performance.now();
-      const workMs = Math.min(MOST_IDLE_MS, (endMs - startMs) / IDLE_SHARE);
-      restMs = endMs + Math.max(IDLE_PAUSES * pauseMs, workMs);
       if (!isOver) {
         setState((now) =>
           error === null || error.status === 403
             ? { value: last, error, atMs: endMs, isLate: false }
             : { ...now, error, isLate: false },
         );
-        // The node logs denied requests, and permissions rarely change.
-        const nextMs = error?.status === 403 ? MOST_IDLE_MS : pauseMs;
-        timer =
-          waiting.current.length > 0 ? window.setTimeout(turn) : window.setTimeout(wait, nextMs);
+        const nextMs = error?.status === 403 ? DENIED_MS : pauseMs;
+        timer = window.setTimeout(turn, waiting.current.length > 0 ? 0 : nextMs);
       }
       served.forEach((resolve) => resolve());
-    };
-    const wait = (): void => {
-      if (document.hidden) {
-        return;
-      }
-      if (isUserActive() || performance.now() >= restMs) {
-        void poll();
-      } else {
-        timer = window.setTimeout(wait, pauseMs);
-      }
     };
     const turn = (): void => {
       if (!document.hidden && !isAsking && !isOver) {

@@ -12,12 +12,13 @@ const INTERNAL_HEADER = /^dt-(?:attempts|keep-result|unique)$/u;
 interface JobRowProps {
   readonly job: ShownJob;
   readonly isBusy: boolean;
+  readonly onWhole: () => void;
   /** Null if the user may not change the job. */
   readonly onAction: ((action: "run" | "retry" | "remove" | "cancel") => void) | null;
 }
 
 /** Shows a job as an expandable row. */
-export function JobRow({ job, isBusy, onAction }: JobRowProps) {
+export function JobRow({ job, isBusy, onWhole, onAction }: JobRowProps) {
   const {
     position,
     id,
@@ -116,6 +117,11 @@ export function JobRow({ job, isBusy, onAction }: JobRowProps) {
         {onAction === null || (isFinished && !hasFailed) ? null : actions}
         <h2>Data</h2>
         <pre tabIndex={0}>{value === null ? <i>no value</i> : readable(value)}</pre>
+        {job.isCut ? (
+          <button type="button" onClick={onWhole}>
+            Show the whole job
+          </button>
+        ) : null}
         {lastError === null ? null : (
           <>
             <h2>Last error</h2>

@@ -9,7 +9,7 @@ import { Freshness } from "../ui/notice.tsx";
 import { QueuePage } from "./queue-page.tsx";
 import { loadJobs } from "./requests.ts";
 import { Schedules } from "./schedules.tsx";
-import { Empty } from "../ui/empty.tsx";
+import { Empty, noneText } from "../ui/empty.tsx";
 
 const LIST_MS = 5000;
 
@@ -35,7 +35,7 @@ function Queues() {
       {value?.queues.length === 0 ? (
         <Empty
           icon={ListChecks}
-          title={find === "" ? "No work queues." : "No topic with a work queue matches."}
+          title={find === "" ? noneText("work queues", "") : "No topic with a work queue matches."}
         >
           The first job or worker of a queue creates it.
         </Empty>

@@ -56,6 +56,8 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
   const [filter, setFilter] = useState("");
   const [confirming, setConfirming] = useState<ChangeAll | null>(null);
   const [outcome, setOutcome] = useState("");
+  /** The position of the job that is shown without a cut. */
+  const [whole, setWhole] = useState("");
   const text = useDebounced(filter);
   const isDead = state === "dead";
   const cursor = cursors.at(-1) ?? "";
@@ -64,7 +66,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
       const selection = isDead ? { find: text, skip: cursor || "0" } : { id: text, cursor };
       const found =
         last?.denial ??
-        (await loadJobs<JobsPage>({ topic, queue, state, ...selection }).catch(
+        (await loadJobs<JobsPage>({ topic, queue, state, whole, ...selection }).catch(
           (failure: unknown) => {
             if (isDead && failure instanceof ApiError && failure.status === 403) {
               return failure;
@@ -78,7 +80,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
       }
       return { state, cursor, text, page: found, denial: null };
     },
-    [topic, queue, state, cursor, text],
+    [topic, queue, state, cursor, text, whole],
   );
   const polled = usePolled(load, POLL_MS);
   const { value, refresh } = polled;
@@ -232,6 +234,7 @@ export function QueuePage({ topic, queue }: { readonly topic: string; readonly q
               key={job.position}
               job={job}
               isBusy={task.isBusy}
+              onWhole={() => setWhole(job.position)}
               onAction={
                 page?.mayChangeJobs === true
                   ? (action) => task.run(() => change(action, job.position, job.history))

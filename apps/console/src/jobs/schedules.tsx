@@ -14,8 +14,8 @@ interface SchedulesProps {
 export function Schedules({ schedules, onChange }: SchedulesProps) {
   const { error, isBusy, run } = useTask();
   const [removed, setRemoved] = useState<JobSchedule | null>(null);
-  const change = async ({ topic, name }: JobSchedule, action: string): Promise<void> => {
-    await act({ topic, schedule: name, action });
+  const change = async ({ topic, name, seen }: JobSchedule, action: string): Promise<void> => {
+    await act({ topic, schedule: name, action, seen: action === "remove" ? seen : "" });
     await onChange();
     setRemoved(null);
   };
@@ -80,7 +80,7 @@ export function Schedules({ schedules, onChange }: SchedulesProps) {
       {removed === null ? null : (
         <Confirmation
           name={removed.name}
-          scope={removed.topic}
+          scope={`${removed.topic} ${removed.seen}`}
           label="Schedule name"
           action="Remove schedule"
           onCancel={() => setRemoved(null)}

@@ -1,3 +1,4 @@
+import { useRef } from "preact/hooks";
 import { Confirmation } from "../ui/confirmation.tsx";
 import { deleteKey, routeOf } from "./tree.ts";
 
@@ -5,16 +6,22 @@ interface DeletionProps {
   readonly name: string;
   readonly parent: string;
   readonly isDirectory: boolean;
+  /** The revision that the page shows. */
+  readonly revision: number;
 }
 
-export function Deletion({ name, parent, isDirectory }: DeletionProps) {
+export function Deletion({ name, parent, isDirectory, revision }: DeletionProps) {
+  /** The revision at which the user opened the form. A second attempt uses the one that the page shows by then. */
+  const opened = useRef<number | null>(null);
   const remove = async (): Promise<void> => {
-    await deleteKey(name, isDirectory);
+    const seen = opened.current ?? revision;
+    opened.current = null;
+    await deleteKey(name, isDirectory, seen);
     location.hash = routeOf(parent);
   };
   return (
     <details>
-      <summary>Delete</summary>
+      <summary onClick={() => (opened.current = revision)}>Delete</summary>
       <Confirmation
         name={name}
         scope={isDirectory ? "directory" : "key"}

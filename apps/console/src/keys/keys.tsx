@@ -34,6 +34,7 @@ export function Keys({ name: key }: { readonly name: string }) {
     isFlat = false,
     isSecret = false,
     stores = [],
+    revision = 0,
   } = live.value ?? {};
   useEffect(() => {
     // The keys of this page were deleted.
@@ -85,6 +86,7 @@ export function Keys({ name: key }: { readonly name: string }) {
           name={key}
           parent={joinSegments(segments.slice(0, -1), isFlat)}
           isDirectory={!isFlat && hasList}
+          revision={revision}
         />
       ) : null}
     </>

@@ -47,23 +47,33 @@ export async function writeKey(
     await ask(url, { method: "PUT", body });
     return;
   }
-  const body = JSON.stringify({
-    compare: [{ key, modRevision }],
-    success: [{ op: "put", key, value: content.value, valueBase64: content.valueBase64, lease }],
-  });
+  const put = { op: "put", key, value: content.value, valueBase64: content.valueBase64, lease };
+  await runIf([{ key, modRevision }], put, `${key} has changed or expired`);
+}
+
+/** Deletes a key or a directory, unless it was written after `revision`. */
+export function deleteKey(key: string, isDirectory: boolean, revision: number): Promise<void> {
+  const targets = isDirectory ? [{ key }, { prefix: `${key}/` }] : [{ key }];
+  return runIf(
+    targets.map((target) => ({ ...target, is: "<", modRevision: revision + 1 })),
+    { op: "delete", key, recursive: isDirectory },
+    `someone has written to ${key} meanwhile, so nothing was deleted`,
+  );
+}
+
+async function runIf(
+  compare: readonly object[],
+  operation: object,
+  otherwise: string,
+): Promise<void> {
+  const body = JSON.stringify({ compare, success: [operation] });
   const result = await ask<{ readonly isSuccess: boolean }>(urlOf("/v1/txn"), {
     method: "POST",
     body,
   });
   if (!result.isSuccess) {
-    throw new ApiError(409, "DT_HTTP_CHANGED", `${key} has changed or expired`);
+    throw new ApiError(409, "DT_HTTP_CHANGED", otherwise);
   }
-}
-
-export function deleteKey(key: string, isDirectory: boolean): Promise<unknown> {
-  return ask(keyUrl("/v1/kv/", key, { recursive: String(isDirectory) }), {
-    method: "DELETE",
-  });
 }
 
 /** Splits a key after each slash, except after a leading one. */

@@ -10,15 +10,15 @@ import { routeOf, timeOf } from "../keys/tree.ts";
 import { Confirmation } from "../ui/confirmation.tsx";
 import { countText, durationText } from "../ui/count-text.ts";
 import { Filter } from "../ui/filter.tsx";
-import { Freshness } from "../ui/notice.tsx";
+import { Freshness, isStale } from "../ui/notice.tsx";
 import { ShownValue } from "../ui/shown-value.tsx";
-import { Empty } from "../ui/empty.tsx";
+import { Empty, noneText } from "../ui/empty.tsx";
 
 const POLL_MS = 5000;
 
 interface ListProps {
-  /** Time since the list was loaded. */
-  readonly ageMs: number;
+  /** Time since the list was loaded. Null if the list is stale, because a lease may have been renewed since. */
+  readonly ageMs: number | null;
   readonly refresh: () => Promise<void>;
 }
 
@@ -33,7 +33,8 @@ export function Leases() {
   const polled = usePolled(load, POLL_MS);
   const { value, atMs, refresh } = polled;
   const { locks = [], leases = [], instances = [] } = value ?? {};
-  const list = { ageMs: Math.max(0, useClock() - atMs), refresh };
+  const ageMs = Math.max(0, useClock() - atMs);
+  const list = { ageMs: isStale(polled) ? null : ageMs, refresh };
   return (
     <>
       <div class="title">
@@ -42,7 +43,10 @@ export function Leases() {
       </div>
       <Freshness of={polled} />
       {value !== null && locks.length + leases.length + instances.length === 0 ? (
-        <Empty icon={LockOpen} title={value.count === 0 ? "No leases." : "Nothing matches."}>
+        <Empty
+          icon={LockOpen}
+          title={value.count === 0 ? noneText("leases", "") : "Nothing matches."}
+        >
           Locks, elections and leased keys appear here while clients hold them.
         </Empty>
       ) : null}
@@ -180,7 +184,7 @@ function LeaseRow({ lease, name, title, effect, ageMs, refresh, children }: Leas
       <tr>
         {children}
         <td class="number">
-          {durationText(lease.remainingMs - ageMs)}
+          {ageMs === null ? "unknown" : durationText(lease.remainingMs - ageMs)}
           <span class="extra"> of {durationText(lease.ttlMs)}</span>
         </td>
         <td class="actions">
@@ -207,7 +211,8 @@ function LeaseRow({ lease, name, title, effect, ageMs, refresh, children }: Leas
               onConfirm={revoke}
             >
               <p>
-                This ends the lease and deletes {countText(lease.keyCount, "key")}. {effect}
+                This ends the lease and deletes all its keys, including any that are not shown here.{" "}
+                {effect}
               </p>
             </Confirmation>
           </td>

@@ -8,7 +8,7 @@ import { useDebounced } from "../hooks/use-debounced.ts";
 import { TopicPage } from "./topic-page.tsx";
 import { loadQueue } from "./topics.ts";
 import { WorkQueues } from "./work-queues.tsx";
-import { Empty } from "../ui/empty.tsx";
+import { Empty, noneText } from "../ui/empty.tsx";
 
 const LIST_MS = 5000;
 const PAGE_SIZE = 100;
@@ -30,7 +30,7 @@ function Topics() {
   }
   const empty =
     find === "" ? (
-      <Empty icon={Layers} title="No topics yet.">
+      <Empty icon={Layers} title={noneText("topics")}>
         <code>dt mq topic create orders</code> creates one.
       </Empty>
     ) : (

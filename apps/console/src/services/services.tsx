@@ -4,7 +4,7 @@ import type { Replica, Services as ServiceList, Shard } from "../api/responses.t
 import { usePolled } from "../hooks/use-polled.ts";
 import { countText } from "../ui/count-text.ts";
 import { Empty } from "../ui/empty.tsx";
-import { Freshness } from "../ui/notice.tsx";
+import { Freshness, isStale } from "../ui/notice.tsx";
 import { usePages } from "../ui/pages.tsx";
 
 const POLL_MS = 4000;
@@ -28,15 +28,20 @@ export function Services() {
         </Empty>
       ) : null}
       {value?.services.map((service) => (
-        <Service key={service.name} {...service} />
+        <Service key={service.name} {...service} isKnown={!isStale(polled)} />
       ))}
     </>
   );
 }
 
-function Service({ name, shards }: ServiceList["services"][number]) {
+function Service({
+  name,
+  shards,
+  isKnown,
+}: ServiceList["services"][number] & { readonly isKnown: boolean }) {
   const needy = shards.filter(needsAttention);
   const healthy = shards.filter((shard) => !needsAttention(shard));
+  const health = needy.length === 0 ? "healthy" : `${countText(needy.length, "shard")} to check`;
   const [shown, pages] = usePages([...needy, ...healthy], PAGE_SIZE, "shards");
   const state = shards.flatMap(({ replicas }) => replicas).find(({ report }) => report)
     ?.report?.state;
@@ -51,7 +56,7 @@ function Service({ name, shards }: ServiceList["services"][number]) {
           </span>
         </h2>
         <span class={`tag ${needy.length === 0 ? "live" : "drafted"}`}>
-          {needy.length === 0 ? "healthy" : `${countText(needy.length, "shard")} to check`}
+          {isKnown ? health : "unknown"}
         </span>
       </div>
       <table class="shards">
@@ -86,7 +91,7 @@ function Service({ name, shards }: ServiceList["services"][number]) {
                         ? "none"
                         : `${report.appliedMigrations} of ${report.migrations}`)}
                   </td>
-                  <State {...replica} />
+                  {isKnown ? <State {...replica} /> : <td>unknown</td>}
                 </tr>
               );
             })}

@@ -1,5 +1,6 @@
 import type { LucideIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
+import { isUserRestricted } from "../api/client.ts";
 
 interface EmptyProps {
   readonly icon: LucideIcon;
@@ -17,4 +18,9 @@ export function Empty({ icon: Icon, title, children }: EmptyProps) {
       <p>{children}</p>
     </div>
   );
+}
+
+/** The title of an empty list, from which permissions may have hidden rows. */
+export function noneText(things: string, ending: string = " yet"): string {
+  return `No ${things}${isUserRestricted() ? " that you may read" : ending}.`;
 }

@@ -1,4 +1,5 @@
 import { Eye, EyeOff } from "lucide-preact";
+import { beginReveal } from "../api/client.ts";
 import type { Shown } from "../api/responses.ts";
 import { mayDiscard } from "../hooks/use-unsaved.ts";
 import { sizeText } from "./size-text.ts";
@@ -24,8 +25,14 @@ interface RevealProps {
 
 /** Masking drops the unsaved edits, because they can contain secrets. */
 export function Reveal({ reveal, onChange }: RevealProps) {
+  const toggle = (): void => {
+    if (!reveal || mayDiscard()) {
+      beginReveal();
+      onChange(!reveal);
+    }
+  };
   return (
-    <button type="button" onClick={() => (!reveal || mayDiscard()) && onChange(!reveal)}>
+    <button type="button" onClick={toggle}>
       {reveal ? <EyeOff /> : <Eye />}
       {reveal ? "Mask secrets" : "Reveal secrets"}
     </button>

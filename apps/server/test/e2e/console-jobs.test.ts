@@ -154,7 +154,7 @@ test(
     for (const record of [
       /^Removed the dead job at 0\/\d in mail-dead\./u,
       /^Retried .*dead job.* in mail-dead\./u,
-      /^Promoted the job at \d\/\d+ of mail\/er in mail\./u,
+      /^Promoted the job \S+ at \d\/\d+ of mail\/er in mail\./u,
     ]) {
       await page.getByText(record).first().waitFor();
     }
@@ -256,3 +256,24 @@ test(
     await page.getByText("No waiting jobs.").waitFor();
   },
 );
+
+test("a dead job is only in the Dead tab, which shows all its data", BROWSER, async () => {
+  const cluster = await scratchCluster({ nodeCount: 1, http: true });
+  await using mq = await connect(cluster.endpoints, { timeoutMs: TIMEOUT_MS });
+  await mq.createTopic("mail");
+  await mq.createTopic("mail-dead");
+  const queue = mq.topic<string>("mail").queue("mailer", { deadLetterTopic: "mail-dead" });
+  await queue.configure({ keepFinishedMs: 3_600_000 });
+  await queue.send(`${"x".repeat(3000)}the end`, { id: "a" });
+  const worker = queue.worker({ onError: () => {} });
+  void worker.run(() => Promise.reject(new UnrecoverableError("no paper")));
+  await expect.poll(() => queue.status(), SOON).toMatchObject({ failed: 1 });
+  await worker.close();
+  const page = await open(consoleAddress(cluster, "/jobs/mail/mailer"));
+  await click(page, "failed 0");
+  await page.getByText("No failed jobs.").waitFor();
+  await click(page, "dead 1");
+  await page.locator(".jobs summary").click();
+  await click(page, "Show the whole job");
+  await page.locator(".jobs pre", { hasText: "the end" }).waitFor();
+});

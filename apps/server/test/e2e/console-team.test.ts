@@ -130,7 +130,9 @@ test("an action changes only the object that its page names", BROWSER, async () 
   await page.goto(`${address}/config/${encodeURIComponent("./web")}`);
   await page.getByLabel("Key", { exact: true }).fill("port");
   await button(page, "Add to draft").click();
-  await button(page, "Publish").waitFor();
+  await page.getByLabel("Comment").fill("why");
+  await deciding(page, false, page.getByRole("link", { name: "Keys" }));
+  await page.getByLabel("Comment").fill("");
   expect([await kv.get("config/web"), (await kv.get("config/./web"))?.kind]).toEqual([
     null,
     "directory",
@@ -147,6 +149,25 @@ test("an action changes only the object that its page names", BROWSER, async () 
   await button(page.getByRole("row", { name: "tick on sms" }), "Remove").click();
   await page.getByText("This removes the schedule tick of the topic sms.").waitFor();
   expect(await page.getByLabel("Schedule name").inputValue()).toBe("");
+  await page.getByLabel("Schedule name").fill("tick");
+  await mq.schedules("sms").set("newer", { name: "tick", cron: "0 0 29 2 *" });
+  await button(page, "Remove schedule").click();
+  await page.getByText("someone has changed the schedule tick").waitFor();
+  expect(await mq.schedules("sms").list()).toHaveLength(1);
+
+  for (const [key, written] of [
+    ["victim", "victim"],
+    ["r", "r/b/c"],
+  ] as const) {
+    await page.goto(`${address}/keys/${key}`);
+    await page.getByRole("heading", { name: key, exact: true }).waitFor();
+    await page.locator("summary", { hasText: "Delete" }).click();
+    await page.getByLabel("Name of the key to delete").fill(key);
+    await kv.put(written, "newer");
+    await button(page, "Delete").click();
+    await page.getByText("so nothing was deleted").waitFor();
+    expect(await kv.get(written)).not.toBeNull();
+  }
 });
 
 test(
@@ -231,11 +252,21 @@ test("masking hides every secret, and a mark follows its value in a list", BROWS
   await button(ann, "Save to draft").click();
   await bob.locator(".draft").getByText("tok/@2").waitFor();
   expect(await bob.content()).not.toContain("hunter");
+  await ann.getByLabel("Settings file").getByText("- new").waitFor();
+  await retype(ann, "{tok: [new, hunter2], renamed: hunter1}");
+  await button(ann, "Save to draft").click();
+  await ann
+    .getByRole("alert")
+    .getByText("this would show the value of the secret tok/@1")
+    .waitFor();
   await retype(ann, "tok: [hunter2]");
   await deciding(ann, true, button(ann, "Mask secrets"));
   await ann.getByLabel("Settings file").getByText("******tok/@2").waitFor();
   expect(await ann.getByText("hunter").count()).toBe(0);
   expect(await readAudit(raft, { action: "reveal", limit: 9 })).toMatchObject([{ target: "web" }]);
+  await button(ann, "Reveal secrets").click();
+  await ann.getByLabel("Settings file").getByText("hunter1").waitFor();
+  await expect.poll(() => readAudit(raft, { action: "reveal", limit: 9 })).toHaveLength(2);
 });
 
 test("a tab never acts as another tab's user, and a failed log out says so", BROWSER, async () => {
@@ -295,5 +326,25 @@ test(
     await button(bob, "Save to draft").click();
     await button(bob, "Replace with mine").click();
     await expect.poll(drafted).toEqual({ pool: "2", port: "81" });
+  },
+);
+
+test(
+  "a page that nobody touches notices a frozen node, and stops its countdowns",
+  BROWSER,
+  async () => {
+    const { server, kv, visit } = await startTeam();
+    await kv.put("held", "1", { lease: await kv.leases.grant(600_000) });
+    const page = await visit("ann", "/locks");
+    await page.clock.install();
+    await page.reload();
+    await page.getByRole("row", { name: "held" }).waitFor();
+    const polled = page.waitForResponse(/console\/leases/u);
+    await page.clock.fastForward(120_000);
+    await (await polled).finished();
+    server.kill("SIGSTOP");
+    await page.clock.runFor(11_000);
+    await page.getByRole("row", { name: "held unknown" }).waitFor({ timeout: 10_000 });
+    server.kill("SIGCONT");
   },
 );

@@ -7,7 +7,7 @@
 //   component `audit`.
 // - Drafts and keys outside `config/` are not recorded. Reads are not recorded either: `reveal` covers the console and
 //   the secrets that `dt config` prints, but any client with read permission can read a secret. Within ten minutes, a user
-//   gets one such record for each of up to 100 namespaces, and one that counts the rest.
+//   gets up to 100 such records, and one that counts the rest.
 // - Trims, drains, transfers, backups and changes to jobs, queues and schedules are recorded afterwards; see audited-commands.ts.
 // - The expiry of a leased key and an administrator's direct changes to the trail leave no record.
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -72,8 +72,8 @@ export class AuditTrail {
   readonly #parts: AuditParts;
   /** An entry that is proposed while a session call is handled would count as that call's. */
   readonly #outsideCalls = AsyncLocalStorage.snapshot();
-  /** The targets of each user's notes in this period. */
-  readonly #noted = new Map<string, Set<string>>();
+  /** The number of each user's notes in this period. */
+  readonly #noted = new Map<string, number>();
   /** By user, the notes beyond the limit. */
   readonly #unnoted = new Map<string, { readonly first: Report; count: number }>();
   #sequence = 0;
@@ -150,8 +150,8 @@ export class AuditTrail {
   }
 
   /**
-   * Stores the record of an action that changes nothing. Every reader may ask for this, so a user gets one record for each target
-   * and a limited number in a period. Otherwise a reader could push all other records out of the trail.
+   * Stores the record of an action that changes nothing. Every reader may ask for this, so a user gets a limited number
+   * of them in a period. Otherwise a reader could push all other records out of the trail.
    */
   note(
     peer: PeerInfo,
@@ -160,24 +160,15 @@ export class AuditTrail {
   ): void {
     const caller = callerOf(peer, this.#parts.isMember);
     const { user } = caller;
-    const target = event.target.slice(0, MAX_TEXT_LENGTH);
     const report = { ...caller, ...event, outcome: "ok" } as const;
-    const noted = this.#noted.get(user) ?? new Set();
-    if (noted.has(target) || noted.size >= MAX_NOTES) {
-      if (!noted.has(target)) {
-        this.#unnoted.getOrInsert(user, { first: report, count: 0 }).count++;
-      }
+    const noted = this.#noted.get(user) ?? 0;
+    if (noted >= MAX_NOTES) {
+      this.#unnoted.getOrInsert(user, { first: report, count: 0 }).count++;
       proposal.succeed();
       return;
     }
-    this.#noted.set(user, noted.add(target));
-    this.add(report, {
-      succeed: () => proposal.succeed(),
-      fail: (error) => {
-        noted.delete(target);
-        proposal.fail(error);
-      },
-    });
+    this.#noted.set(user, noted + 1);
+    this.add(report, proposal);
   }
 
   /** Stores a record whose outcome is known. */

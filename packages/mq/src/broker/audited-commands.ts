@@ -1,4 +1,5 @@
 // The queue's commands that the audit trail records. A record names queues, jobs, groups and schedules, and never a message's value.
+// A request that has changed no job or schedule gets none.
 import { CONFIG_GROUP_ID, type OpenNode } from "@dt/cluster";
 import type { AuditEvent } from "@dt/cluster/internal";
 import { isRecord, tryParseJson } from "@dt/codec/internal";
@@ -7,6 +8,7 @@ import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
 import { readQueueRequest, type JobName, type QueueRequest } from "../command/queue.ts";
 import { readJobRequest, readLetters } from "../command/work.ts";
+import { effectOf, type RequestEffect } from "../server/request-effect.ts";
 import type { LocalTopics } from "./local-topics.ts";
 
 const OFFSET_BYTES = 8;
@@ -23,16 +25,16 @@ function retry(detail: string): Change {
   return { ...deletion(detail), action: "retry-jobs" };
 }
 
-/** Names a job by its id, or by its position as `dt mq job --at` takes it. */
-function jobText(job: JobName, partition: number): string {
-  return "id" in job
-    ? `the job ${JSON.stringify(Buffer.from(job.id, "base64").toString())}`
-    : `the job at ${partition}/${job.offset}`;
+/** Names a job by its id, and by its position as `dt mq job --at` takes it, as far as they are known. */
+function jobText(job: JobName, partition: number, effect: RequestEffect): string {
+  const id = "id" in job ? Buffer.from(job.id, "base64") : effect.id;
+  const name = id ? ` ${JSON.stringify(id.toString())}` : "";
+  return "id" in job ? `the job${name}` : `the job${name} at ${partition}/${job.offset}`;
 }
 
 /** Returns null for an empty request, which only checks the permission. */
-function lettersText(body: Buffer, partition: number): string | null {
-  const offsets = readLetters(body, 0, body.length) ?? [];
+function lettersText(body: Buffer, partition: number, { letters }: RequestEffect): string | null {
+  const offsets = letters ?? readLetters(body, 0, body.length) ?? [];
   const [first, last] = [offsets[0], offsets.at(-1)].map((offset) => `${partition}/${offset}`);
   if (offsets.length <= 1) {
     return offsets.length === 0 ? null : `the dead job at ${first}`;
@@ -40,7 +42,11 @@ function lettersText(body: Buffer, partition: number): string | null {
   return `${offsets.length} dead jobs from ${first} to ${last}`;
 }
 
-function queueChange(request: QueueRequest | null, partition: number): Change | null {
+function queueChange(
+  request: QueueRequest | null,
+  partition: number,
+  effect: RequestEffect,
+): Change | null {
   switch (request?.op) {
     case "configure": {
       const { partition: _, partitions: __, ...settings } = request.settings;
@@ -52,12 +58,12 @@ function queueChange(request: QueueRequest | null, partition: number): Change | 
     }
     case "cancel":
     case "cancelAhead":
-      return deletion(`canceled ${jobText(request, partition)} of ${request.queue}`);
+      return deletion(`canceled ${jobText(request, partition, effect)} of ${request.queue}`);
     case "remove":
-      return deletion(`removed ${jobText(request, partition)} of ${request.queue}`);
+      return deletion(`removed ${jobText(request, partition, effect)} of ${request.queue}`);
     case "runNow": {
       const verb = request.isRetry === true ? "retried" : "promoted";
-      return retry(`${verb} ${jobText(request, partition)} of ${request.queue}`);
+      return retry(`${verb} ${jobText(request, partition, effect)} of ${request.queue}`);
     }
     case "drain":
       // Only the first page has no end.
@@ -77,12 +83,21 @@ export function auditPartition(
 ): void {
   const add = (
     command: number,
-    describe: (body: Buffer, partition: number) => Change | null,
+    describe: (body: Buffer, partition: number, effect: RequestEffect) => Change | null,
   ): void =>
-    audited.add(table, command, ({ groupId }, body) => {
-      const target = topics.nameOf(groupId);
-      const found = describe(body, topics.find(target)?.groupIds.indexOf(groupId) ?? -1);
-      return found === null ? null : { ...found, target };
+    audited.add(table, command, (request, body) => {
+      const target = topics.nameOf(request.groupId);
+      const partition = topics.find(target)?.groupIds.indexOf(request.groupId) ?? -1;
+      if (describe(body, partition, {}) === null) {
+        return null;
+      }
+      // The body is a view of the receive buffer.
+      const copy = Buffer.from(body);
+      return () => {
+        const effect = effectOf(request);
+        const found = effect.count === 0 ? null : describe(copy, partition, effect);
+        return found && { ...found, target };
+      };
     });
   add(MqCommand.trim, (body, partition) =>
     body.length === OFFSET_BYTES
@@ -98,20 +113,22 @@ export function auditPartition(
     return (
       job &&
       deletion(
-        `removed ${jobText({ id: Buffer.from(job.id).toString("base64") }, partition)} of ${job.queue}`,
+        `removed ${jobText({ id: Buffer.from(job.id).toString("base64") }, partition, {})} of ${job.queue}`,
       )
     );
   });
-  add(MqCommand.removeLetters, (body, partition) => {
-    const letters = lettersText(body, partition);
+  add(MqCommand.removeLetters, (body, partition, effect) => {
+    const letters = lettersText(body, partition, effect);
     return letters === null ? null : deletion(`removed ${letters}`);
   });
-  add(MqCommand.markRetried, (body, partition) => {
-    const letters = lettersText(body, partition);
+  add(MqCommand.markRetried, (body, partition, effect) => {
+    const letters = lettersText(body, partition, effect);
     return letters === null ? null : retry(`retried ${letters}`);
   });
   for (const command of [MqCommand.changeJobs, MqCommand.manageQueue]) {
-    add(command, (body, partition) => queueChange(readQueueRequest(command, body), partition));
+    add(command, (body, partition, effect) =>
+      queueChange(readQueueRequest(command, body), partition, effect),
+    );
   }
 }
 
@@ -129,13 +146,16 @@ export function auditCoordinator({ audited }: OpenNode, table: CommandTable): vo
 }
 
 export function auditSchedules({ audited, raft }: OpenNode): void {
-  audited.add(raft.commands(CONFIG_GROUP_ID), MqCommand.schedules, (_, body) => {
+  audited.add(raft.commands(CONFIG_GROUP_ID), MqCommand.schedules, (request, body) => {
     const text = textsOf(body);
     const fields = { operation: text("action"), name: text("name") };
     const detail = `${fields.operation} ${fields.name}`;
     return fields.operation === "list"
       ? null
-      : { action: "schedule", target: text("topic"), detail, fields };
+      : () =>
+          effectOf(request).count === 0
+            ? null
+            : { action: "schedule", target: text("topic"), detail, fields };
   });
 }
 

@@ -14,7 +14,7 @@ import type { Admission } from "./admission.ts";
 
 const SHOWN_RECORDS = 200;
 const RECORD_MS = 2000;
-/** A page polls while it shows secrets, so one record covers this time. */
+/** A page polls while it shows secrets, so one record covers this time after a click on Reveal. */
 const REVEAL_MS = 600_000;
 
 /** Serves the audit trail to administrators. */
@@ -46,7 +46,7 @@ export function auditRoute(client: NodeClient, admission: Admission): Route {
 /** Records who sees secrets in the console. */
 export class Reveals {
   readonly #client: NodeClient;
-  /** When each user last saw each target. */
+  /** When each click of a user was recorded for each target. */
   readonly #seenMs = new Map<string, number>();
 
   constructor(client: NodeClient) {
@@ -54,8 +54,9 @@ export class Reveals {
   }
 
   /** Without a quorum, the console still shows the secrets, and the node logs who saw them. */
-  async record({ report }: Query, caller: Caller, target: string): Promise<void> {
-    const key = `${nameOf(caller.identity)} ${target}`;
+  async record({ report, request }: Query, caller: Caller, target: string): Promise<void> {
+    const click = String(request.headers["dt-reveal"]).slice(0, 20);
+    const key = `${nameOf(caller.identity)} ${click} ${target}`;
     const nowMs = performance.now();
     this.#seenMs.forEach((ms, each) => nowMs - ms >= REVEAL_MS && this.#seenMs.delete(each));
     if (this.#seenMs.has(key)) {

@@ -12,6 +12,7 @@ import {
   type FinishedState,
   type ListedJob,
   type ResultReply,
+  type QueueFields,
   type QueueReply,
   type QueueSettings,
   limitsOf,
@@ -157,9 +158,15 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     this.#history = new JobHistory(this.#calls, (partition, job) => this.#toInfo(partition, job));
   }
 
+  /** Makes this handle count, list and find a dead job only as `dead`, and not as `failed` too. @internal */
+  omitDeadFromFailed(): this {
+    this.#history.omitsDead = true;
+    return this;
+  }
+
   /** Returns the queue's settings and its numbers of jobs. */
   async status(): Promise<QueueStatus> {
-    const all = await this.#askStatus({ isDetailed: true });
+    const all = await this.#askStatus({ isDetailed: true, omitsDead: this.#history.omitsDead });
     const counts = { waiting: 0, delayed: 0, running: 0, retrying: 0 };
     const details = { completed: 0, failed: 0, canceled: 0, isExact: true };
     for (const each of all) {
@@ -176,7 +183,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     };
   }
 
-  async #askStatus(wanted: { readonly isDetailed?: boolean }): Promise<QueueReply<"status">[]> {
+  async #askStatus(wanted: QueueFields<"status">): Promise<QueueReply<"status">[]> {
     const groupIds = await this.#calls.groupIds();
     return Promise.all(groupIds.map((id) => this.#calls.call(id, "status", wanted)));
   }

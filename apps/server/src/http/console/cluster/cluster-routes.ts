@@ -76,7 +76,7 @@ async function administrate(
       await admin.drain(action.nodeId, action.ends);
       break;
     case "transfer":
-      await checkMayLead(admin, action.leaderId);
+      await admin.checkMayLead(action.leaderId);
       await admin.transfer(action.groupId, action.leaderId);
       break;
     case "replace":
@@ -92,14 +92,6 @@ async function balance(admin: ClusterAdmin, seen: string | undefined): Promise<M
     throw new HttpError("DT_HTTP_CHANGED", "the cluster has changed, and needs another plan");
   }
   return { moves: seen === undefined ? moves : await admin.balance(), plan };
-}
-
-/** A drained node would pass the leadership on at once. */
-async function checkMayLead(admin: ClusterAdmin, nodeId: number): Promise<void> {
-  const { nodes } = await admin.lookAnyway();
-  if (nodes.some((node) => node.nodeId === nodeId && node.isDrained)) {
-    throw new HttpError("DT_HTTP_CHANGED", `node ${nodeId} is drained, so it cannot lead`);
-  }
 }
 
 const MAX_ACTION_BYTES = 10_000;

@@ -72,6 +72,7 @@ async function browse(
     user.acl.of(groupId).check(user.caller, "read", key);
     return jsonResponse(200, { entry: await lastVersion(browsed) });
   }
+  const { revision } = await opened.tree.listKeys("", { limit: 1 });
   const mayList = user.may("read", key, groupId, isFlat);
   const roots = mayList ? [] : await rootsBelow(browsed);
   if (key !== "" && roots.length === 0) {
@@ -95,6 +96,7 @@ async function browse(
           id === groupId || user.roots(id).length + user.bytePrefixes(id).length > 0,
       )
       .map((each) => each.name),
+    revision,
     mayWatch: mayList,
     mayWrite: user.may("write", key, groupId),
     isSecret,

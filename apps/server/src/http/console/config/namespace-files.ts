@@ -6,6 +6,7 @@ import {
   keepSecrets,
   MASK,
   packValues,
+  secretsIn,
   secretsOf,
   unpackValues,
 } from "@dt/kv/internal";
@@ -53,15 +54,17 @@ export class NamespaceFiles {
       keySeparator,
     });
     const given = unmasked(keepTypes(unpackValues(read.values), values), values, secretsOf(state));
+    checkNotExposed(given, values, secretsOf(state));
     // The editor shows each secret's line, so removing one there is explicit.
     const next = keepSecrets(given, isImport ? [values] : [], secretsOf(state));
     const kept = next.keptSecrets.map((key) => `${key}: the file lacks this secret, so it is kept`);
+    const replaced = next.replacedSecrets.map((key) => `${key}: the file replaces this secret`);
     const changes = diffValues(values, next.values).filter(
       // The editor does not show types, so they are not what the user has changed.
       ({ before, after }) =>
         isImport || !(before instanceof Buffer && after instanceof Buffer && before.equals(after)),
     );
-    return { edits: editsOf(changes), notes: [...read.notes, ...kept] };
+    return { edits: editsOf(changes), notes: [...read.notes, ...kept, ...replaced] };
   }
 }
 
@@ -104,4 +107,26 @@ function unmasked(
     }
   }
   return values;
+}
+
+/** Throws DT_HTTP_REQUEST if a secret's value has moved to a key that is not secret. */
+function checkNotExposed(
+  given: StoredValues,
+  held: StoredValues,
+  secrets: readonly string[],
+): void {
+  const moved = new Map(
+    secretsIn(held, secrets).map(([key, value]) => [value.toString("latin1"), key]),
+  );
+  secretsIn(given, secrets).forEach(([, value]) => moved.delete(value.toString("latin1")));
+  for (const [key, value] of given) {
+    const source =
+      value && held.get(key)?.equals(value) !== true && moved.get(value.toString("latin1"));
+    if (typeof source === "string") {
+      throw new HttpError(
+        "DT_HTTP_REQUEST",
+        `${key}: this would show the value of the secret ${source}; mark ${key} secret first, or restore the secret's key`,
+      );
+    }
+  }
 }

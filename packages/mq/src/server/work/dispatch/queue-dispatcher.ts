@@ -22,6 +22,8 @@ import type { ServedPartition } from "../../served-partition.ts";
 import { JobDelivery } from "./job-delivery.ts";
 import { JOB_BYTES, JobOrder } from "./job-order.ts";
 import { settleLeases, withLeaseIds } from "./lease-ids.ts";
+import type { QueueReply } from "../../../command/queue.ts";
+import { noteEffect } from "../../request-effect.ts";
 import { LostTakes } from "./lost-takes.ts";
 import { MAX_OPEN, WorkPlan, type JobMessage } from "../plan/work-plan.ts";
 
@@ -272,13 +274,19 @@ export class QueueDispatcher {
           return rejectAsFull;
         }
         const removed = plan.removeFailed(message.finished === null ? [] : [message.finished]);
-        return () => request.reply(encodeOffset, count + removed);
+        return () => {
+          noteEffect(request, { count: count + removed });
+          request.reply(encodeOffset, count + removed);
+        };
       }
       case "mark": {
         await pace(message.letters.length * JOB_BYTES);
         const added = plan.ranges.without(message.letters.filter((offset) => offset < endOffset));
         added.forEach((offset) => plan.ranges.add(offset, 1));
-        return () => request.reply(encodeLost, added);
+        return () => {
+          noteEffect(request, { count: added.length, letters: added });
+          request.reply(encodeLost, added);
+        };
       }
       case "change": {
         const reply = message.change(plan);
@@ -287,7 +295,10 @@ export class QueueDispatcher {
         }
         return () =>
           void Promise.resolve(reply())
-            .then((response) => request.reply(encodeJson, response))
+            .then((response) => {
+              noteEffect(request, { count: countIn(response) });
+              request.reply(encodeJson, response);
+            })
             .catch((error: unknown) => fail(request, error));
       }
     }
@@ -348,6 +359,12 @@ export class QueueDispatcher {
       throw new RaftError({ code: "DT_RAFT_NOT_READY" });
     }
   }
+}
+
+/** The number of jobs that an operation has changed. It is unknown while a drain has further pages. */
+function countIn(response: object): number | undefined {
+  const { count, nextOffset = null } = response as Partial<QueueReply<"drain">>;
+  return nextOffset === null ? count : undefined;
 }
 
 /** Responds with an error. */

@@ -95,14 +95,17 @@ export class JobOutcomes {
     return this.#await(read, (offsets) => offsets.some((offset) => !seen.has(offset)));
   }
 
-  async countFinished(queue: string): Promise<Record<FinishedState, number>> {
+  async countFinished({
+    queue,
+    omitsDead,
+  }: QueueRequest<"status">): Promise<Record<FinishedState, number>> {
     const stored = this.#queue(queue);
     await pace((stored.control?.notes.finished.all.size ?? 0) * NOTE_BYTES);
-    const isKept = this.#keptFilter(stored);
+    const isKept = this.#keptFilter(stored, omitsDead);
     const counts = { completed: 0, failed: stored.control?.failed.size ?? 0, canceled: 0 };
-    for (const [offset, { timeMs, text }] of stored.control?.notes.finished.all ?? []) {
-      const state = FINISHED_STATES.find((name) => text.startsWith(name, '["'.length));
-      if (state !== undefined && isKept(offset, timeMs)) {
+    for (const [offset, note] of stored.control?.notes.finished.all ?? []) {
+      const state = FINISHED_STATES.find((name) => note.text.startsWith(name, '["'.length));
+      if (state !== undefined && isKept(offset, note)) {
         counts[state]++;
       }
     }
@@ -115,16 +118,17 @@ export class JobOutcomes {
     timeMs,
     offset,
     limit,
+    omitsDead,
   }: QueueRequest<"listFinished">): Promise<JobList> {
     const stored = this.#queue(queue);
-    const isKept = this.#keptFilter(stored);
+    const isKept = this.#keptFilter(stored, omitsDead);
     const prefix = `["${state}"`;
     const all = [...(stored.control?.notes.finished.all ?? [])];
     await pace(all.length * NOTE_BYTES);
     const last = { timeMs, offset };
     const failed = state === "failed" ? stored.control?.failed.after(last, limit + 1) : [];
     const found = all
-      .filter(([each, note]) => note.text.startsWith(prefix) && isKept(each, note.timeMs))
+      .filter(([each, note]) => note.text.startsWith(prefix) && isKept(each, note))
       .map(([each, note]): Finished | Failure => ({ offset: each, ...note }))
       .filter((each) => newestFirst(last, each) < 0)
       .concat(failed ?? [])
@@ -158,7 +162,7 @@ export class JobOutcomes {
     const stored = this.#queue(queue);
     const at = offset ?? -1;
     const note = stored.control?.notes.finished.all.get(at);
-    const isKept = note !== undefined && this.#keptFilter(stored)(at, note.timeMs);
+    const isKept = note !== undefined && this.#keptFilter(stored, wanted.omitsDead)(at, note);
     const job = isKept ? { offset: at, ...note } : stored.control?.failed.get(at);
     const read = await this.#read(stored, job ? [job] : [], new FailureReader(this.#group));
     return { jobs: [...read.values()], nextOffset: null };
@@ -170,10 +174,16 @@ export class JobOutcomes {
   }
 
   /** Notes are evicted only when the queue changes. */
-  #keptFilter({ control }: WorkQueue): (offset: number, timeMs: number) => boolean {
+  #keptFilter(
+    { control }: WorkQueue,
+    omitsDead: boolean | undefined,
+  ): (offset: number, note: JobNote) => boolean {
     const oldestMs = this.#partition.timeMs() - (control?.settings.keepFinishedMs ?? -Infinity);
     const { startOffset } = this.#partition.state;
-    return (offset, timeMs) => offset >= startOffset && timeMs >= oldestMs;
+    return (offset, { timeMs, text }) =>
+      offset >= startOffset &&
+      timeMs >= oldestMs &&
+      !(omitsDead === true && text.startsWith('["failed"'));
   }
 
   /** Leaves out the jobs whose messages were deleted. */

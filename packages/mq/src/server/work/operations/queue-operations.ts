@@ -22,6 +22,7 @@ import {
   type WorkQueue,
 } from "../../../partition/work-queues.ts";
 import type { PartitionGroup } from "../../partition-group.ts";
+import { noteEffect } from "../../request-effect.ts";
 import { pace, reserve } from "../../resources.ts";
 import type { ServedPartition } from "../../served-partition.ts";
 import { DelayedJobs } from "./delayed-jobs.ts";
@@ -95,7 +96,7 @@ export class QueueOperations {
         return request.reply(
           encodeJson,
           wanted.isDetailed === true
-            ? await this.#detailedStatus(wanted.queue)
+            ? await this.#detailedStatus(wanted)
             : this.#status(wanted.queue),
         );
       case "countRetried":
@@ -120,7 +121,10 @@ export class QueueOperations {
         return this.#replyJobs(request, await this.#list(wanted));
       }
       default:
-        return this.#dispatch(request, { queue: wanted.queue, ...(await this.#changeOf(wanted)) });
+        return this.#dispatch(request, {
+          queue: wanted.queue,
+          ...(await this.#changeOf(request, wanted)),
+        });
     }
   };
 
@@ -160,7 +164,10 @@ export class QueueOperations {
     return this.#partition.state.queues.all.get(name);
   }
 
-  async #changeOf(wanted: QueueRequest<ChangeOp>): Promise<Omit<ChangeRequest, "queue">> {
+  async #changeOf(
+    request: IncomingRequest,
+    wanted: QueueRequest<ChangeOp>,
+  ): Promise<Omit<ChangeRequest, "queue">> {
     const { queue } = wanted;
     switch (wanted.op) {
       case "prepare":
@@ -184,7 +191,7 @@ export class QueueOperations {
         const messages =
           "id" in wanted
             ? await this.#index.find({ queue, id: Buffer.from(wanted.id, "base64") })
-            : (await this.#at(queue, wanted.offset)).map(({ message }) => message);
+            : (await this.#at(request, queue, wanted.offset)).map(({ message }) => message);
         const change: ChangeRequest["change"] = (plan) =>
           counted(plan.cancel("id" in wanted ? plan.withLatest(messages) : messages, true));
         return { needsIndex: false, change };
@@ -206,7 +213,7 @@ export class QueueOperations {
         return this.#drain(wanted);
       default: {
         const { offset } = wanted;
-        const found = await this.#at(queue, offset);
+        const found = await this.#at(request, queue, offset);
         const failure = this.#stored(queue)?.control?.failed.get(offset);
         if (failure && found[0] && wanted.op === "runNow" && wanted.isRetry === true) {
           return this.#retry(found[0], failure);
@@ -255,7 +262,7 @@ export class QueueOperations {
   }
 
   /** The unfinished or failed job at an offset, or none. */
-  async #at(queue: string, offset: number): Promise<FoundJob[]> {
+  async #at(request: IncomingRequest, queue: string, offset: number): Promise<FoundJob[]> {
     const found: FoundJob[] = [];
     await this.#scan(
       queue,
@@ -266,6 +273,7 @@ export class QueueOperations {
         return false;
       },
     );
+    noteEffect(request, { id: found[0]?.id });
     return found;
   }
 
@@ -310,8 +318,9 @@ export class QueueOperations {
     return { settings: queue.control?.settings ?? DEFAULT_SETTINGS, counts };
   }
 
-  async #detailedStatus(name: string): Promise<QueueReply<"status">> {
-    const finished = await this.#outcomes.countFinished(name);
+  async #detailedStatus(wanted: QueueRequest<"status">): Promise<QueueReply<"status">> {
+    const name = wanted.queue;
+    const finished = await this.#outcomes.countFinished(wanted);
     const queue = this.#stored(name);
     const delayed = queue && DelayedJobs.of(queue);
     const isRead =
