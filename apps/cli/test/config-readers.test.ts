@@ -205,6 +205,15 @@ it("keeps a section under an empty one, but not under an explicit null", async (
   }
 });
 
+it("gives every reader the variable of an env file in place of the base's setting", async () => {
+  await config("publish defaults --from -", "db: {host: a}");
+  await config("publish env --from - --format env", "DB_HOST=b");
+  const db = { host: "b" };
+  expect(await node(["defaults", "env"], SCHEMA)).toEqual({ db });
+  expect(JSON.parse(await http("config/env?base=defaults"))).toEqual({ db, DB_HOST: "b" });
+  expect(await exec("env --base defaults")).toEqual({ DB_HOST: "b" });
+});
+
 it("keeps the order of two spellings in the cache", async () => {
   await config("publish edited --from - --format properties", "db.host=old");
   await config("draft edited db/host=new");

@@ -72,9 +72,7 @@ function isPlainText(text: string): boolean {
 
 /** Reads `.env` as a shell does, without expanding variables. For a duplicate name, the last value wins. */
 function readEnv(text: string, reading: Reading): TreeMap {
-  return treeOfPairs(parseEnvLines(text, reading), reading, (name, value) =>
-    /^[A-Z_][A-Z\d_]*$/u.test(name) && !/^(?:"|null$)/u.test(value) ? null : "variable",
-  );
+  return treeOfPairs(parseEnvLines(text, reading), reading, () => "variable");
 }
 
 /** These formats only have strings, and each is stored verbatim, as by `dt kv put`. */

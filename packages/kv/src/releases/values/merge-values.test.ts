@@ -46,6 +46,7 @@ it.each([
   ["lists with gaps are merged", ["c[404]=a c[500]=b", "c[403]=c"], "c[403]=c c[404]=a c[500]=b"],
   ["a later item leaves its list", ["l/@0=~a l/@1=~b l[1]=z"], "l/@0=~a l/@1=z"],
   ["names that differ in case stay apart", ["us=1", "US=2"], "US=2 us=1"],
+  ["an item of a later layer leaves its list", ["l/@0=a l/@1=b", "l[1]=z"], "l/@0=a l/@1=z"],
   ["an item does not join a map", ["a/b=1 a[0]=x"], "a/b=1 a[0]=x"],
   ["a blank keeps a section", ["db/host=a n=1 l/@0=a", "db n l"], "db/host=a l=null n=null"],
   ["a blank keeps flat paths", ["db.host=a", "db"], "db.host=a"],

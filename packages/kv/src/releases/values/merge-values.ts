@@ -66,7 +66,8 @@ function* merge(given: readonly StoredValues[]): Job<StoredValues> {
     const upper = isPlain ? values : yield* spellings.unify(values);
     merged = merged.size === 0 ? upper : yield* override(merged, upper);
   }
-  return merged;
+  // An item such as `hosts[1]` overrides that of an earlier list, without replacing the list.
+  return isPlain || layers.length === 1 ? merged : yield* spellings.unify(merged);
 }
 
 /** Drops each blank whose section has settings in any layer. */
