@@ -65,32 +65,32 @@ export class OffsetRewinder {
       const current = this.current(name, position);
       return current === position ? [] : [[name, current]];
     });
-    due.push(...this.#uncommitted(group, histories));
-    if (due.length === 0) {
+    const uncommitted = this.#uncommitted(group);
+    const joinedMs = group.classic?.storedMs ?? group.usedMs;
+    const isOutdated = (each: Position): boolean =>
+      this.#historiesOf(...each).some(({ timestampMs }) => timestampMs > joinedMs);
+    if (due.length === 0 && !uncommitted.some(isOutdated)) {
       this.#checked.set(group, { histories, version });
+      return [];
     }
-    return due;
+    // Evicted members lose their positions in all partitions, also in those whose new history is not known yet.
+    return [
+      ...due,
+      ...uncommitted.map(([name, lost]): Position => [name, this.current(name, lost)]),
+    ];
   }
 
-  /** A Kafka consumer commits no start position, so its position in an earlier history is unknown until its first commit. */
-  *#uncommitted(
-    { classic, positions, usedMs }: ConsumerGroup,
-    all: ReadonlyMap<number, Histories>,
-  ): Generator<Position> {
+  /** The partitions of a Kafka group's members that have no offset. Such members commit no start position. */
+  #uncommitted({ classic, positions }: ConsumerGroup): Position[] {
     const topics = classic?.members.flatMap((each) => subscribedTopics(classic.protocolType, each));
-    for (const topic of new Set(topics)) {
-      for (const [partition, groupId] of this.#topics.find(topic)?.groupIds.entries() ?? []) {
-        const name = partitionName(topic, partition);
-        const history = all.get(groupId)?.at(-1);
-        if (
-          history &&
-          history.timestampMs > (classic?.storedMs ?? usedMs) &&
-          !positions.has(name)
-        ) {
-          yield [name, { ...LOST_POSITION, groupId, historyTerm: history.term }];
-        }
-      }
-    }
+    return [...new Set(topics)]
+      .flatMap((topic) =>
+        (this.#topics.find(topic)?.groupIds ?? []).map((groupId, partition): Position => [
+          partitionName(topic, partition),
+          { ...LOST_POSITION, groupId },
+        ]),
+      )
+      .filter(([name]) => !positions.has(name));
   }
 
   #historiesOf(name: PartitionName, position: GroupPosition): Histories {
