@@ -5,6 +5,7 @@ import { BatchPutWalk, DIRECTORY_KINDS, EntryKind } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { shortText } from "../kv/node-text.ts";
 import { print } from "../terminal.ts";
+import { readInput } from "../input.ts";
 import { findDataDirectory } from "./data-directory.ts";
 import { payloadDecoder } from "./payload-decoder.ts";
 
@@ -35,6 +36,10 @@ export async function dumpLog(
   options: DumpOptions,
 ): Promise<void> {
   const directory = join(findDataDirectory(terminal.cwd, name), String(options.group));
+  if (options.proto !== undefined) {
+    // protobufjs reads the file itself, without a limit.
+    await readInput(terminal, options.proto);
+  }
   const decode = await payloadDecoder(terminal.cwd, options);
   const format = options.output === "json" ? formatRecord : describeRecord;
   for await (const record of inspectLog(directory)) {
