@@ -26,6 +26,10 @@ class StaleClient extends KvClient {
     return super.batchGet(keys, { ...options, stale: true });
   }
 
+  override relatedSecrets(policy: string, options?: ReadOptions) {
+    return super.relatedSecrets(policy, { ...options, stale: true });
+  }
+
   override list(range: string | KeyRange, options?: ListOptions) {
     return super.list(range, { ...options, stale: true });
   }
