@@ -262,6 +262,7 @@ export class RpcServer {
       callChain: this.#callChain,
       authorize: this.#options.authorize,
       isThrottled: this.#throttles(peer),
+      isAccepted: true,
       onLeaving() {},
     });
     this.#connections.add(connection);

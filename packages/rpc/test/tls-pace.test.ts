@@ -59,7 +59,7 @@ describe("over TLS", () => {
       turnBytes += chunk.length;
       total += chunk.length;
       mostBytes = Math.max(mostBytes, turnBytes);
-      pace.took(chunk.length / 192);
+      pace.took(chunk.length);
     });
     await once(socket, "end");
     expect(total).toBe(bytes.length);

@@ -48,6 +48,8 @@ export interface PipelineDeps {
   readonly authorize: AsyncAuthorize | null;
   /** Whether the connection is subject to the memory budget and the time slices. */
   readonly isThrottled?: boolean;
+  /** Whether the peer has opened the connection. */
+  readonly isAccepted?: boolean;
 }
 
 /**

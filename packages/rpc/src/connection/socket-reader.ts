@@ -25,7 +25,7 @@ export class SocketReader {
   readonly #receiver: Receiver;
   readonly #out: SendBuffer;
   readonly #liveness: Liveness;
-  /** Null without TLS. */
+  /** Only a TLS client has one. A server gains more from large batches and a reused buffer. */
   readonly #pace: ReadPace | null;
   /** Null unless the connection uses the memory budget. */
   readonly #throttle: Throttle | null;
@@ -36,7 +36,7 @@ export class SocketReader {
 
   /** The socket stays paused until `start`. `disconnect` closes the connection immediately. */
   constructor(
-    { socket, options, counters, errorLog, wheel, isThrottled }: PipelineDeps,
+    { socket, options, counters, errorLog, wheel, isThrottled, isAccepted }: PipelineDeps,
     pipeline: Pipeline,
     events: ReceiverEvents,
     disconnect: (error: RpcError) => void,
@@ -58,7 +58,7 @@ export class SocketReader {
       out,
       (stuckMs) => this.#onSlowPeer(stuckMs),
     );
-    this.#pace = isTls(socket) ? new ReadPace(socket, wheel) : null;
+    this.#pace = isTls(socket) && isAccepted !== true ? new ReadPace(socket, wheel) : null;
     this.#throttle =
       isThrottled === true
         ? new Throttle(socket, pipeline, this.#process, () => this.#onOverBudget(true))
@@ -66,9 +66,11 @@ export class SocketReader {
   }
 
   start(): void {
-    // Delivers the bytes that arrived with the handshake.
+    // Delivers the bytes that arrived with the handshake, and all paced data.
     this.#socket.on("data", this.#onData);
-    readIntoMemory(this.#socket, this.#onRead);
+    if (this.#pace === null) {
+      readIntoMemory(this.#socket, this.#onRead);
+    }
     this.#socket.resume();
   }
 
@@ -85,21 +87,17 @@ export class SocketReader {
 
   readonly #onData = (chunk: Buffer): void => {
     this.#onRead(chunk, chunk.length);
+    this.#pace?.took(chunk.length);
   };
 
   readonly #onRead = (bytes: Buffer, length: number): void => {
     if (this.#isStopped) {
       return;
     }
-    const { framesIn } = this.#counters;
     if (this.#throttle === null) {
       this.#process(bytes, length, performance.now());
     } else {
       this.#throttle.push(bytes, length);
-    }
-    // The pace would resume the socket at the end of the turn.
-    if (this.#counters.framesIn > framesIn && this.#throttle?.isPaused !== true) {
-      this.#pace?.took(this.#counters.framesIn - framesIn);
     }
   };
 

@@ -3,43 +3,44 @@ import { TLSSocket } from "node:tls";
 import type { Socket } from "node:net";
 import type { DeadlineWheel } from "../util/deadline-wheel.ts";
 
-/** Fewer cost extra event loop turns, and many more make the two sides alternate instead of overlap. */
-const TURN_FRAMES = 256;
+/**
+ * Three TLS records. Less costs extra event loop turns, and much more makes the two sides alternate instead of overlap.
+ */
+const TURN_BYTES = 3 * 16 * 1024;
 
 export function isTls(socket: Socket): boolean {
   return socket instanceof TLSSocket;
 }
 
 /**
- * Limits the frames read from a TLS socket in one event loop turn. node:tls completes a write in a later loop
+ * Limits the bytes read from a client's TLS socket in one event loop turn. node:tls completes a write in a later loop
  * phase than reads, and accepts no other write until then. One read phase drains everything that the peer has
- * sent, so without a limit all responses would wait until the whole backlog is handled. A limit on bytes would also
- * split the few large frames between replicas, and so their disk writes.
+ * sent, so without a limit all new requests would wait until the whole backlog is handled.
  */
 export class ReadPace {
   readonly #socket: Socket;
   readonly #wheel: DeadlineWheel;
-  #turnFrames = 0;
+  #turnBytes = 0;
 
   constructor(socket: Socket, wheel: DeadlineWheel) {
     this.#socket = socket;
     this.#wheel = wheel;
   }
 
-  /** Must be called for each chunk that ends a frame. The rest of the current socket read still arrives. */
-  took(frameCount: number): void {
-    if (this.#turnFrames === 0) {
+  /** Must be called for each chunk. Bytes over the limit wait in the socket's own buffer. */
+  took(byteCount: number): void {
+    if (this.#turnBytes === 0) {
       setImmediate(this.#onTurnEnd);
     }
-    this.#turnFrames += frameCount;
+    this.#turnBytes += byteCount;
     // A response that has arrived takes precedence over its deadline, so keep reading while deadlines are due.
-    if (this.#turnFrames >= TURN_FRAMES && !this.#wheel.isDue) {
+    if (this.#turnBytes >= TURN_BYTES && !this.#wheel.isDue) {
       this.#socket.pause();
     }
   }
 
   readonly #onTurnEnd = (): void => {
-    this.#turnFrames = 0;
+    this.#turnBytes = 0;
     if (this.#socket.isPaused()) {
       this.#socket.resume();
     }
