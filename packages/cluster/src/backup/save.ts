@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
-import { ANY, FLAG, type OptionRules } from "@dt/codec/internal";
+import { isError, ANY, FLAG, type OptionRules } from "@dt/codec/internal";
 import { RaftClient } from "@dt/raft";
 import { LevelFault } from "@dt/raft/internal";
 import { nodeFileSystem } from "@dt/raft-log-file";
@@ -130,7 +130,9 @@ export async function writeBackup(
     return { cluster, history, node, index, bytes, groups, leftOut, warnings, leftOutMessages };
   } catch (error) {
     await rm(unfinished, { force: true });
-    throw error;
+    // The errors of nodes and of data directories are coded already.
+    const isOfFile = isError(error) && "syscall" in error;
+    throw isOfFile ? fileError(options.displayName ?? path, error) : error;
   } finally {
     await handle.close();
   }
