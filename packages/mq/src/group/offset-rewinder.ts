@@ -66,7 +66,8 @@ export class OffsetRewinder {
       return current === position ? [] : [[name, current]];
     });
     const uncommitted = this.#uncommitted(group);
-    const joinedMs = group.classic?.storedMs ?? group.usedMs;
+    // An upgrade must not restart the members that have outlived a restore under 0.6.0.
+    const joinedMs = group.classic?.storedMs ?? Infinity;
     const isOutdated = (each: Position): boolean =>
       this.#historiesOf(...each).some(({ timestampMs }) => timestampMs > joinedMs);
     if (due.length === 0 && !uncommitted.some(isOutdated)) {
