@@ -253,7 +253,7 @@ test("masking hides every secret, and a mark follows its value in a list", BROWS
   await bob.locator(".draft").getByText("tok/@2").waitFor();
   expect(await bob.content()).not.toContain("hunter");
   await ann.getByLabel("Settings file").getByText("- new").waitFor();
-  await retype(ann, "{tok: [new, hunter2], renamed: hunter1}");
+  await retype(ann, "{tok: [new, hunter1, hunter2], copied: hunter1}");
   await button(ann, "Save to draft").click();
   await ann
     .getByRole("alert")

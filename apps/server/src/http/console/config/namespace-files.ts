@@ -54,7 +54,7 @@ export class NamespaceFiles {
       keySeparator,
     });
     const given = unmasked(keepTypes(unpackValues(read.values), values), values, secretsOf(state));
-    checkNotExposed(given, values, secretsOf(state));
+    checkNotExposed(given, state);
     // The editor shows each secret's line, so removing one there is explicit.
     const next = keepSecrets(given, isImport ? [values] : [], secretsOf(state));
     const kept = next.keptSecrets.map((key) => `${key}: the file lacks this secret, so it is kept`);
@@ -109,19 +109,17 @@ function unmasked(
   return values;
 }
 
-/** Throws DT_HTTP_REQUEST if a secret's value has moved to a key that is not secret. */
-function checkNotExposed(
-  given: StoredValues,
-  held: StoredValues,
-  secrets: readonly string[],
-): void {
-  const moved = new Map(
-    secretsIn(held, secrets).map(([key, value]) => [value.toString("latin1"), key]),
+/** Throws DT_HTTP_REQUEST if a key that is not secret gets the value of a secret in the draft or the release. */
+function checkNotExposed(given: StoredValues, state: ReleaseState): void {
+  const secrets = secretsOf(state);
+  const hidden = new Map(
+    [state.base?.values ?? new Map(), state.values]
+      .flatMap((values) => secretsIn(values, secrets))
+      .map(([key, value]) => [value.toString("latin1"), key]),
   );
-  secretsIn(given, secrets).forEach(([, value]) => moved.delete(value.toString("latin1")));
   for (const [key, value] of given) {
-    const source =
-      value && held.get(key)?.equals(value) !== true && moved.get(value.toString("latin1"));
+    const isNew = value !== null && state.values.get(key)?.equals(value) !== true;
+    const source = isNew && !isSecret(key, secrets) && hidden.get(value.toString("latin1"));
     if (typeof source === "string") {
       throw new HttpError(
         "DT_HTTP_REQUEST",
