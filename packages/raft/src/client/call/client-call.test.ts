@@ -16,15 +16,8 @@ interface Started {
 /** Starts a call to a group without a leader. */
 function started(timeoutMs: number): Started {
   const links = new Links(NOBODY, {});
-  const nodes = {
-    local: null,
-    onStatus: () => {},
-    onSilent: () => {},
-    onSearch: () => {},
-    membersOf: () => null,
-    locate: () => Promise.resolve([]),
-  };
-  const router = new CallRouter(links, nodes, 10, Infinity);
+  const options = { zone: undefined, lookup: undefined, refreshMs: 600_000, timeoutMs };
+  const router = new CallRouter(links, options, 10, Infinity);
   onTestFinished(async () => {
     router.close();
     await links.close();

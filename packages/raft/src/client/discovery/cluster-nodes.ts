@@ -1,12 +1,11 @@
 import type { RpcClient } from "@dt/rpc";
 import type { MemberAddress, StatusReply } from "../../gen/raft.ts";
-import type { Link } from "./link.ts";
+import { askStatus, type Link } from "./link.ts";
 import type { Links } from "./links.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 import { MEMBER_ROLE } from "../../transport/handshake/membership-check.ts";
 import { decodeMembers, encodeGroupId } from "../../transport/handlers/locate.ts";
-import { LOCATE_COMMAND, STATUS_COMMAND } from "../../transport/wire/commands.ts";
-import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-codec.ts";
+import { LOCATE_COMMAND } from "../../transport/wire/commands.ts";
 
 /** Minimum interval between probes of one node. */
 const PAUSE_MS = 500;
@@ -101,14 +100,7 @@ export class ClusterNodes {
    * two nodes may also use one id for different groups, so the group must have a member that the client has used.
    */
   async #isSuccessor(client: RpcClient): Promise<boolean> {
-    const { clusterId, nodeId, known, groups } = await client.call(
-      STATUS_COMMAND,
-      0,
-      PROBE_MS,
-      encodeGroupIds,
-      this.#wanted,
-      decodeStatusReply,
-    );
+    const { clusterId, nodeId, known, groups } = await askStatus(client, this.#wanted, PROBE_MS);
     const isMet = (member: MemberAddress): boolean =>
       member.nodeId !== nodeId && this.#met.has(member.nodeId);
     return (

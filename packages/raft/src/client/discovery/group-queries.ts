@@ -1,16 +1,8 @@
-import { STATUS_COMMAND } from "../../transport/wire/commands.ts";
-import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-codec.ts";
 import type { StatusReply } from "../../gen/raft.ts";
-import type { Link } from "./link.ts";
+import type { ClusterView } from "./cluster-view.ts";
+import { askStatus, type Link } from "./link.ts";
 
 const RESPONSE_MS = 1000;
-
-export interface GroupQueriesEvents {
-  /** A node reported its status and that of the requested groups. */
-  onStatus(reply: StatusReply): void;
-  /** A connected node did not respond. */
-  onSilent(link: Link): void;
-}
 
 /** The query to send to a node when its previous query completes. */
 interface NextQuery {
@@ -23,13 +15,13 @@ interface NextQuery {
  * such as those after a node failure, share the next query.
  */
 export class GroupQueries {
-  readonly #events: GroupQueriesEvents;
+  readonly #view: ClusterView;
   /** The in-flight query of each link. */
   readonly #asked = new WeakMap<Link, Promise<unknown>>();
   readonly #next = new WeakMap<Link, NextQuery>();
 
-  constructor(events: GroupQueriesEvents) {
-    this.#events = events;
+  constructor(view: ClusterView) {
+    this.#view = view;
   }
 
   /** Returns a connected node's status, including at least this group. Rejects if the node does not respond. */
@@ -63,22 +55,14 @@ export class GroupQueries {
   }
 
   async #call(link: Link, groupIds: ReadonlySet<number>): Promise<StatusReply> {
-    const { client } = link;
     let reply: StatusReply;
     try {
-      reply = await client.call(
-        STATUS_COMMAND,
-        0,
-        RESPONSE_MS,
-        encodeGroupIds,
-        groupIds,
-        decodeStatusReply,
-      );
+      reply = await askStatus(link.client, groupIds, RESPONSE_MS);
     } catch (error) {
-      this.#events.onSilent(link);
+      void this.#view.names.check(link);
       throw error;
     }
-    this.#events.onStatus(reply);
+    this.#view.note(reply);
     return reply;
   }
 }

@@ -1,10 +1,11 @@
 import { RpcError } from "@dt/rpc";
 import { Role } from "../../core/output.ts";
-import { GroupQueries, type GroupQueriesEvents } from "./group-queries.ts";
+import type { ClusterView } from "./cluster-view.ts";
+import { GroupQueries } from "./group-queries.ts";
 import type { GroupRoute, LeaderWaiter } from "../call/client-call.ts";
 import { isLoginRejection } from "../call/retry-rules.ts";
 import type { Endpoint, Link } from "./link.ts";
-import type { GroupStatus } from "../../gen/raft.ts";
+import type { Links } from "./links.ts";
 
 const PROBE_TIMEOUT_MS = 1000;
 const FIRST_PAUSE_MS = 15;
@@ -13,24 +14,11 @@ const QUERIES_PER_ELECTION = 6;
 /** How long all nodes must deny having a group before it counts as missing. The group may still be starting. */
 const NO_GROUP_MS = 500;
 
-export interface LeaderSearchEvents extends GroupQueriesEvents {
-  /** The nodes to query. */
-  links(): Link[];
-  electionTimeoutMs(): number;
-  /** Adds a node that may be new. Returns true if it was. */
-  onNode(endpoint: Endpoint): boolean;
-  /** See `MemberWatch.isAbandoned`. */
-  isAbandoned?(group: GroupStatus): boolean;
-  /** A round of queries is about to start. */
-  onRound(): void;
-  /** A round has reached no node that serves the group. Not called if all nodes report that they do not host it. */
-  onNoMember(groupId: number): void;
+export interface LeaderSearchEvents {
   /** The leader was found, so waiting calls can proceed. */
   onLeader(route: GroupRoute, link: Link): void;
   /** No leader was found, but these nodes host the group. */
   onMembers(route: GroupRoute, links: readonly Link[]): void;
-  /** Called when no reachable node serves the group. Resolves with the nodes that reportedly do, or null if it was removed. */
-  locate(groupId: number): Promise<readonly Endpoint[] | null>;
   /** The waiter's deadline has passed. */
   onExpired(waiter: LeaderWaiter): void;
   /** No node hosts the group. */
@@ -44,6 +32,8 @@ export interface LeaderSearchEvents extends GroupQueriesEvents {
  * regardless of the number of calls. The first node that claims leadership wins; only its responses confirm the claim.
  */
 export class LeaderSearch {
+  readonly #links: Links;
+  readonly #view: ClusterView;
   readonly #events: LeaderSearchEvents;
   readonly #asks: GroupQueries;
   readonly #loginGraceMs: number;
@@ -51,10 +41,12 @@ export class LeaderSearch {
   #isClosed = false;
 
   /** `loginGraceMs` leaves time to renew rejected credentials before the waiters fail. */
-  constructor(events: LeaderSearchEvents, loginGraceMs: number) {
+  constructor(links: Links, view: ClusterView, events: LeaderSearchEvents, loginGraceMs: number) {
+    this.#links = links;
+    this.#view = view;
     this.#loginGraceMs = loginGraceMs;
     this.#events = events;
-    this.#asks = new GroupQueries(events);
+    this.#asks = new GroupQueries(view);
   }
 
   /** Holds a call or a stream until its route has a leader or its deadline passes. */
@@ -72,7 +64,7 @@ export class LeaderSearch {
     if (link !== null && link === route.leader) {
       const nowMs = performance.now();
       const firstMs = route.rejections?.link === link ? route.rejections.firstMs : nowMs;
-      route.rejections = { link, firstMs, resumeMs: nowMs + pauseSince(firstMs, this.#events) };
+      route.rejections = { link, firstMs, resumeMs: nowMs + pauseSince(firstMs, this.#links) };
     }
   }
 
@@ -115,12 +107,12 @@ export class LeaderSearch {
         hadGroupMs = performance.now();
         this.#events.onMembers(route, members);
         if (members.length === 0) {
-          this.#events.onNoMember(route.groupId);
+          this.#view.findNodes(route.groupId);
           void this.#locateMeanwhile(route);
         }
       } else {
-        const endpoints = (await this.#events.locate(route.groupId)) ?? [];
-        if (endpoints.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
+        const endpoints = (await this.#view.locate(route.groupId)) ?? [];
+        if (endpoints.filter((endpoint) => this.#links.learn(endpoint)).length > 0) {
           continue;
         }
         // The assigned nodes may need some time to start the group.
@@ -132,10 +124,10 @@ export class LeaderSearch {
         }
         break;
       }
-      if (named.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
+      if (named.filter((endpoint) => this.#links.learn(endpoint)).length > 0) {
         continue;
       }
-      await this.#pause(Math.min(pauseSince(startMs, this.#events), msToDeadline(route)));
+      await this.#pause(Math.min(pauseSince(startMs, this.#links), msToDeadline(route)));
     }
     route.isSearching = false;
   }
@@ -144,9 +136,9 @@ export class LeaderSearch {
   async #locateMeanwhile(route: GroupRoute): Promise<void> {
     // The group may be added again before a later call starts.
     const waiters = [...route.waiting];
-    const endpoints = await this.#events.locate(route.groupId);
+    const endpoints = await this.#view.locate(route.groupId);
     if (!this.#isClosed) {
-      endpoints?.forEach((endpoint) => this.#events.onNode(endpoint));
+      endpoints?.forEach((endpoint) => this.#links.learn(endpoint));
       for (const waiter of endpoints === null ? waiters : []) {
         if (route.waiting.delete(waiter)) {
           this.#events.onNoGroup(waiter);
@@ -173,8 +165,8 @@ export class LeaderSearch {
    * reported. If a stale leader responds first, its NOT_LEADER hint leads to the newer one.
    */
   #askAll(route: GroupRoute, startMs: number): Promise<Findings> {
-    this.#events.onRound();
-    const links = this.#events.links();
+    void this.#view.names.spread();
+    const links = this.#links.all();
     const endMs = performance.now() + PROBE_TIMEOUT_MS;
     const timeoutMs = (): number =>
       Math.max(1, Math.min(endMs - performance.now(), msToDeadline(route)));
@@ -218,12 +210,12 @@ export class LeaderSearch {
       this.#stops.add(stop);
       // The others can elect a leader while the round waits for a failed node.
       const askAgain = async (link: Link): Promise<void> => {
-        await this.#pause(pauseSince(startMs, this.#events));
+        await this.#pause(pauseSince(startMs, this.#links));
         const response = isOver ? null : await this.#ask(link, route.groupId).catch(() => null);
         if (isOver || response === null) {
           return;
         }
-        if (response.leads || (response.leader !== null && this.#events.onNode(response.leader))) {
+        if (response.leads || (response.leader !== null && this.#links.learn(response.leader))) {
           end(response.leads ? link : null);
         } else {
           void askAgain(link);
@@ -270,7 +262,7 @@ export class LeaderSearch {
     const hasGroup =
       group !== undefined || reply.idleGroups.includes(groupId) || reply.isStopping === true;
     // A stopped group reports its last role, which may be leader.
-    const isServing = group?.stoppedCode === "" && this.#events.isAbandoned?.(group) !== true;
+    const isServing = group?.stoppedCode === "" && !this.#view.isAbandoned(group);
     const leads = isServing && group.role === Role.leader;
     return { leads, hasGroup, isServing, leader: group?.leader ?? null };
   }
@@ -289,11 +281,9 @@ export class LeaderSearch {
 }
 
 /** The pause between two queries grows with the age of the search, so it prolongs an outage only by a fraction. */
-function pauseSince(startMs: number, events: LeaderSearchEvents): number {
+function pauseSince(startMs: number, { electionTimeoutMs }: Links): number {
   const pauseMs = Math.max(FIRST_PAUSE_MS, (performance.now() - startMs) / 3);
-  return (
-    Math.min(pauseMs, events.electionTimeoutMs() / QUERIES_PER_ELECTION) * (0.5 + Math.random())
-  );
+  return Math.min(pauseMs, electionTimeoutMs / QUERIES_PER_ELECTION) * (0.5 + Math.random());
 }
 
 function msToDeadline(route: GroupRoute): number {

@@ -1,5 +1,8 @@
 import { RpcClient, type ClientDeps, type ClientOptions, type Connection } from "@dt/rpc";
 import { addressText } from "../../core/membership/address-text.ts";
+import type { StatusReply } from "../../gen/raft.ts";
+import { STATUS_COMMAND } from "../../transport/wire/commands.ts";
+import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-codec.ts";
 
 /** The network address of a node. */
 export interface Endpoint {
@@ -51,4 +54,13 @@ export class Link {
       this.isRetiring || (this.suspected !== null && this.suspected === this.client.connection)
     );
   }
+}
+
+/** Queries a connected node for its status and that of these groups. */
+export function askStatus(
+  client: RpcClient,
+  groupIds: ReadonlySet<number>,
+  timeoutMs: number,
+): Promise<StatusReply> {
+  return client.call(STATUS_COMMAND, 0, timeoutMs, encodeGroupIds, groupIds, decodeStatusReply);
 }
