@@ -64,7 +64,7 @@ export const TIERS = {
     "packages/mq/test/stored-schedules",
     "packages/mq/test/job-features",
     "packages/cluster/test/backup-and-recovery",
-    "packages/cluster/test/recovery-with-majority",
+    "packages/cluster/test/recovery-of-lost-files",
     "packages/cluster/test/readme",
     "packages/service/test/logged-inputs",
     "packages/service/test/deploy",

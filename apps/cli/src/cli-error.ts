@@ -121,12 +121,6 @@ export type CliFault =
    */
   | { readonly code: "DT_CLI_NO_DATA"; readonly directory: string }
   /**
-   * The snapshot does not match the node's log, or came from `dt backup save --data`. Nothing was changed.
-   * Remedy: Start the node, and it catches up from the leader. To return to the snapshot's state, use
-   * `dt backup restore`.
-   */
-  | { readonly code: "DT_CLI_OTHER_HISTORY"; readonly file: string; readonly reason: string }
-  /**
    * No `dt dev` is running with this data directory.
    * Remedy: Start it, or pass `--data`.
    */
@@ -166,7 +160,6 @@ function describe(fault: CliFault): string {
         ? `nothing is stored at ${fault.key}; nothing was changed`
         : `${fault.key} does not match the condition (its revision is ${fault.modRevision}); nothing was changed`;
     case "DT_CLI_FILE":
-    case "DT_CLI_OTHER_HISTORY":
       return `${fault.file}: ${fault.reason}`;
     case "DT_CLI_TREE":
       return lines(

@@ -312,11 +312,8 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_CLI_ROLLOUT: "see dt config history NAMESPACE and dt config who NAMESPACE",
   DT_CLI_NO_DATA:
     "pass a directory that contains the file `identity`, such as .dt-data/node-1/data",
-  DT_CLI_OTHER_HISTORY:
-    "start the node, and it catches up from the leader. To return to the state in the file, create a new cluster: dt backup restore",
   DT_LOG_IN_USE: "stop the node that uses the directory, then retry",
-  DT_SNAPSHOT_NOT_FOUND: "list the snapshots: dt snapshot list DIR",
-  DT_SNAPSHOT_DAMAGED: "find an intact snapshot: dt snapshot verify DIR",
+  DT_SNAPSHOT_DAMAGED: "check the data directory: dt log verify DIR",
   DT_CLI_NO_DEV: "start it with dt dev, or pass its directory with --data",
   DT_CLI_CLUSTER_ENDED: "see the log files above for the cause",
   DT_SERVER_NO_NODE: "list the nodes: dt dev status",

@@ -68,7 +68,7 @@ const BEFORE: Readonly<Record<string, readonly string[]>> = {
 
 /** These need more nodes, logins or failed jobs. The server's tests cover their actions. */
 const AUDITED_ELSEWHERE = [
-  "cluster add, cluster remove, cluster change, cluster replace, cluster take-over, cluster recover, cluster balance",
+  "cluster add, cluster remove, cluster change, cluster replace, cluster recover, cluster balance",
   "cluster add-group, cluster remove-group, cluster set-replicas, cluster set-leader-zones, auth enable, auth disable",
   "cluster transfer, mq job retry, mq dead-letters retry",
 ];
@@ -80,8 +80,8 @@ const EXEMPT: Readonly<Record<string, string>> = {
     "mq queue list, mq queue status, mq job get, mq job list, mq job result, mq dead-letters list, mq schedule list, mq tail, " +
     "cluster status, cluster nodes, cluster members, cluster groups, top, auth role, auth can-i, audit, service status, service sql, service export",
   "works on local files or processes":
-    "dev, server, log verify, log dump, log repair, log adopt, log recover, backup verify, backup restore, snapshot list, " +
-    "snapshot verify, snapshot save, snapshot restore, auth secret, auth token, completion, sim",
+    "dev, server, log verify, log dump, log repair, log adopt, log recover, backup verify, backup restore, " +
+    "auth secret, auth token, completion, sim",
   "is the traffic of applications; writes below config/ are recorded":
     "kv put, kv del, kv cas, kv keep, kv rollback, kv txn, kv lock, kv elect, kv import, mq produce, mq consume, mq work, " +
     "mq seek, mq job add, service call, rpc replay, bench",

@@ -274,7 +274,6 @@ test("dt cluster and dt top", async () => {
     cluster add-group --id 900 --replicas 2
     cluster renew-witnesses
     cluster groups`);
-  expect((await attempt("cluster take-over 900 --yes")).stderr).toContain("is the leader");
   expect((await attempt("cluster recover")).stderr).toContain("a majority is reachable");
   const [fourth, fifth] = [await cluster.startJoining(), await cluster.startJoining()];
   const voters = [1, 2, 3, 4].map((id) => `--voter ${id}=${addressOf(cluster.node(id))}`);

@@ -27,11 +27,7 @@ export {
   type ResolvedFileLogOptions,
   resolveFileLogOptions,
 } from "./options.ts";
-export {
-  inspectSnapshots,
-  readStoredSnapshot,
-  verifySnapshot,
-} from "./inspect/inspect-snapshots.ts";
+export { readStoredSnapshots } from "./inspect/inspect-snapshots.ts";
 export { measureDisk } from "./fs/measure-disk.ts";
 export { readIdentity } from "./directory/identity-file.ts";
 export { discardBlank } from "./directory/discard-blank.ts";

@@ -57,7 +57,7 @@ export function registerBackupCommands(program: Command, context: CliContext): v
   backup
     .command("restore")
     .description("create the data directory for one node of a new cluster; run once for each node")
-    .argument("<file>", "file written by dt backup save or dt snapshot save")
+    .argument("<file>", "backup file, or a snapshot file of an earlier release")
     .requiredOption("--data <dir>", "data directory to create; must be empty or not exist")
     .requiredOption("--cluster <name>", "cluster.id of the new cluster; may be the old id")
     .requiredOption("--node <id>", "node.id of this node", parseNodeId)

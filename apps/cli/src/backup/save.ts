@@ -28,7 +28,7 @@ export interface SaveOptions extends ConnectOptions, WantedGroups {
 }
 
 const ADVICE =
-  "check the cluster with dt cluster status. If it has lost its majority, stop the nodes and save their data directories: dt backup save FILE --data DIR (dt snapshot save copies one group only)";
+  "check the cluster with dt cluster status. If it has lost its majority, stop the nodes and save their data directories: dt backup save FILE --data DIR";
 
 /** Atomically saves all groups of a cluster to a file. Leaves no file if a selected group cannot be saved. */
 export async function saveCommand(

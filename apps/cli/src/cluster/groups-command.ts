@@ -226,11 +226,7 @@ function warningOf({ groupId, entry }: ListedGroup): string {
   return `this deletes all data of ${what}`;
 }
 
-export async function confirm(
-  { terminal }: CliContext,
-  groupId: number,
-  warning: string,
-): Promise<void> {
+async function confirm({ terminal }: CliContext, groupId: number, warning: string): Promise<void> {
   const question = `dt: ${warning}. Type ${groupId} to confirm: `;
   const problem = `${warning}; nothing was changed. Pass --yes to confirm`;
   await requireConfirmation(terminal, question, String(groupId), problem);

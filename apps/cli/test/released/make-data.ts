@@ -96,8 +96,6 @@ async function makeNode(): Promise<void> {
   await raft.close();
   await node.kill("SIGKILL");
   writeFileSync(join(output, "node.gz"), packDirectory(node.dataDir));
-  const file = join(output, "snapshot.file");
-  await runDt(cluster, "snapshot", "save", node.dataDir, file);
   await cluster.close();
 }
 

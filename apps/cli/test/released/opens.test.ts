@@ -21,7 +21,7 @@ import type { Cluster } from "@dt/server";
 import { prepareCluster } from "@dt/server/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { membersOf } from "../restored.kit.ts";
+import { membersOf, restore } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
 import { listPhotos } from "./kept-albums.ts";
 import { type Hold, listHolds, serveHolds } from "./kept-holds.ts";
@@ -52,12 +52,13 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
     expect(await treeIn(directory)).toEqual(expectedTree());
   });
 
-  test("a snapshot file is restored to its node, and the log continues from it", async () => {
-    const directory = await unpacked(stored("node.gz"));
-    rmSync(join(directory, "1", "snapshot"), { recursive: true });
-    const args = ["snapshot", "restore", directory, stored("snapshot.file"), "--yes"];
-    expect(await dt(args)).toMatchObject({ code: 0, stderr: "" });
-    expect(await treeIn(directory)).toEqual(expectedTree());
+  test("a snapshot file restores a cluster", async () => {
+    const cluster = await prepareNode();
+    await restore(stored("snapshot.file"), cluster, cluster.clusterId, cluster.directory);
+    await cluster.start();
+    await cluster.waitUntilServing();
+    const read = await dt(["kv", "get", "app/db/host", "--endpoints", cluster.endpoints]);
+    expect(read.stdout).toContain("10.0.0.5");
   });
 
   test("the logs of many groups open with what is in their journal only", async () => {

@@ -29,7 +29,7 @@ const NAMES: ReadonlyMap<number, string> = new Map([
   [91, "founders.meet"],
   [92, "monitor.metrics"],
   [94, "monitor.load"],
-  [95, "groups.takeOver"],
+  [95, "cluster.recover"],
 ]);
 
 /** Returns the value of the `command` label: the command's name, or its number if it is unknown. */

@@ -39,11 +39,14 @@ const FOUR = [1, 2, 3, 4];
 const PAIR = { nodeIds: FOUR, abandoned: [2], members: [1, 2], witness: 9 };
 
 test.each<[Situation, RegExp]>([
-  [{ nodeIds: [1], members: [2, 3] }, /node 2, 3 was abandoned .* dt log recover$/u],
-  [{ nodeIds: [1], members: [1, 2, 3] }, /node 2, 3 was abandoned .* dt log recover$/u],
+  [{ nodeIds: [1], members: [2, 3] }, /node 2, 3 was abandoned .* dt cluster recover shows /u],
+  [{ nodeIds: [1], members: [1, 2, 3] }, /node 2, 3 was abandoned .* dt cluster recover shows /u],
   [{ nodeIds: FOUR, abandoned: [2, 3], members: [2, 3, 4] }, /node 2, 3 was abandoned/u],
   [{ nodeIds: FOUR, abandoned: [2], members: [1, 2, 3] }, /\. Start node 3$/u],
-  [{ ...PAIR, own: { witnessFault: "behind" } }, /node 2 was abandoned .* take-over 7 /u],
+  [
+    { ...PAIR, own: { witnessFault: "behind" } },
+    /node 2 was abandoned .* dt cluster recover shows /u,
+  ],
   [{ ...PAIR, own: { leaderId: 1, aloneMs: 5000 } }, /node 2 was abandoned, so replace it/u],
 ])("never advises starting an abandoned node: %j", (situation, expected) => {
   const advice = adviceOn(situation);

@@ -24,6 +24,7 @@ export const AUDIT_ACTIONS = [
   "members",
   "drain",
   "transfer",
+  // Only earlier releases record it.
   "take-over",
   "recover",
   "backup",

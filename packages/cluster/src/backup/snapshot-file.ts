@@ -34,7 +34,7 @@ export interface SavedHead {
   readonly hasAllSelected?: boolean | undefined;
   /** Why the group may lack acknowledged writes. */
   readonly warning?: string | undefined;
-  /** The snapshot was built from a stopped node's log, and may include uncommitted entries. */
+  /** The snapshot was built from a stopped node's log, and may include uncommitted entries. 0.6.0 then refuses to add it to a node. */
   readonly isReplayed?: boolean | undefined;
   /** The last entry of a replayed partition that a replica knew to be committed. */
   readonly commit?: Pick<SnapshotMeta, "index" | "term"> | undefined;

@@ -8,7 +8,7 @@ const NAME = "abandoned";
 const OWN_NAME = "stopped-by-recovery";
 
 /**
- * Returns the nodes that a recovery or a takeover on this node has abandoned. They can remain members of the cluster, but
+ * Returns the nodes that a recovery on this node has abandoned. They can remain members of the cluster, but
  * must never start again. `directory` is the data directory. Rejects with the system error.
  */
 export async function readAbandoned(directory: string, fileSystem: FileSystem): Promise<number[]> {
@@ -16,17 +16,12 @@ export async function readAbandoned(directory: string, fileSystem: FileSystem): 
   return text?.match(/^[1-9]\d{0,9}$/gmu)?.map(Number) ?? [];
 }
 
-/** Adds nodes to those of `readAbandoned`, and returns them all. */
-export async function addAbandoned(
-  directory: string,
-  ids: readonly number[],
-  fileSystem: FileSystem = nodeFileSystem,
-): Promise<number[]> {
-  const all = [...new Set([...(await readAbandoned(directory, fileSystem)), ...ids])];
+/** Adds nodes to those of `readAbandoned`. */
+export async function addAbandoned(directory: string, ids: readonly number[]): Promise<void> {
+  const all = new Set([...(await readAbandoned(directory, nodeFileSystem)), ...ids]);
   if (ids.length > 0) {
-    await writeText(fileSystem, join(directory, NAME), all.map((id) => `${id}\n`).join(""));
+    await writeText(nodeFileSystem, join(directory, NAME), `${[...all].join("\n")}\n`);
   }
-  return all;
 }
 
 /** Records that a recovery has abandoned this node. It is synchronous, because the process may exit next. Throws the system error. */

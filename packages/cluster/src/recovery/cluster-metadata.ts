@@ -3,12 +3,7 @@ import { KvStateMachine } from "@dt/kv";
 import { EntryType, type Member } from "@dt/raft";
 import { decodeConfigPayload } from "@dt/raft/internal";
 import { inspectLog, type FileSystem } from "@dt/raft-log-file";
-import {
-  inspectSnapshots,
-  readStoredSnapshot,
-  openReadOnly,
-  type ReadOnlyView,
-} from "@dt/raft-log-file/internal";
+import { readStoredSnapshots, openReadOnly, type ReadOnlyView } from "@dt/raft-log-file/internal";
 import { surveyTree, valuesIn } from "@dt/kv/internal";
 import { scanSnapshot } from "../backup/scan.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
@@ -68,9 +63,8 @@ function groupsOfTopic(entry: Buffer): readonly number[] {
 }
 
 async function hasMetadata({ data, fileSystem }: ReadOnlyView): Promise<boolean> {
-  const { snapshots } = await inspectSnapshots(data.path, fileSystem);
-  for (const { meta } of snapshots.filter(({ groupId }) => groupId === CONFIG_GROUP_ID)) {
-    if (await hasDirectory(readStoredSnapshot(data.path, CONFIG_GROUP_ID, meta.id, fileSystem))) {
+  for await (const content of readStoredSnapshots(data.path, CONFIG_GROUP_ID, fileSystem)) {
+    if (await hasDirectory(content)) {
       return true;
     }
   }

@@ -1,4 +1,4 @@
-// Decides what a recovery does with one group. The recovery of running nodes, that of a stopped node, and a takeover differ
+// Decides what a recovery does with one group. The recovery of running nodes and that of a stopped node differ
 // in how they find the survivors' replicas, and in how they apply this decision.
 import type { Configuration } from "@dt/raft";
 

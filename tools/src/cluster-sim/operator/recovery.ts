@@ -114,11 +114,13 @@ export async function recover(
   cluster: Cluster,
   disaster: Disaster,
   random: SimRandom,
-  way: Way = random.pick(WAYS),
+  preferred: Way = random.pick(WAYS),
 ): Promise<void> {
   const { world, machines, layout } = cluster;
   const { lost, groups } = disaster;
   const broken = groups.filter((group) => !hasQuorum(group, groups[0], machines));
+  // Stopped nodes are recovered only if the config group has lost its majority.
+  const way = broken.includes(groups[0]) ? preferred : preferred.replace("offline", "online");
   const isEarly =
     broken.length > 0 && (way === "offline early" || (way === "online early" && layout.hasPods));
   const keepsDisks = isEarly ? way === "offline early" : broken.length > 0 && random.chance(0.6);
@@ -126,21 +128,20 @@ export async function recover(
     Object.assign(machine, keepsDisks ? { mayExitUntilMs: Infinity } : { disk: new Disk(world) }),
   );
   await world.sleep(8000);
-  if (broken.length === 0) {
-    await takeOver(cluster, disaster);
-  } else if (way.startsWith("online")) {
+  const isForced = broken.length > 0 || (await hasStalePair(cluster, disaster));
+  if (isForced && way.startsWith("online")) {
     if (isEarly) {
       world.tell("the lost pods return with empty disks");
       disaster.repower();
       await world.sleep(random.int(0, 30_000));
     }
     await recoverOnline(cluster, disaster);
-  } else {
+  } else if (isForced) {
     await recoverOffline(cluster, disaster);
     await startInAnyOrder(cluster, disaster, isEarly ? lost : [], random);
   }
   cluster.losses.end(world.nowMs);
-  if (broken.length > 0 && !(isEarly && layout.hasPods)) {
+  if (isForced && !(isEarly && layout.hasPods)) {
     await settle(cluster);
     // Clients meet the new history meanwhile.
     await world.sleep(10_000);
@@ -153,7 +154,7 @@ export async function recover(
     if (layout.hasPods) {
       cluster.machines.push(machine);
     } else {
-      await (broken.length === 0 ? replaceNode(cluster, machine) : addNode(cluster, false));
+      await (isForced ? addNode(cluster, false) : replaceNode(cluster, machine));
       await machine.stop();
     }
   }
@@ -165,7 +166,8 @@ export async function recover(
   }
 }
 
-async function takeOver(cluster: Cluster, disaster: Disaster): Promise<void> {
+/** Whether a group of two replicas has lost the one that was up to date. */
+async function hasStalePair(cluster: Cluster, disaster: Disaster): Promise<boolean> {
   const { world } = cluster;
   const pairs = disaster.groups.filter(({ hasWitness }) => hasWitness);
   const isBehind = ({ groupId }: Group): boolean =>
@@ -177,18 +179,7 @@ async function takeOver(cluster: Cluster, disaster: Disaster): Promise<void> {
   await world.waitFor(60_000, () =>
     pairs.filter((pair) => !isLed(pair) && !isBehind(pair)).map(({ subject }) => subject),
   );
-  for (const { groupId } of pairs.filter(isBehind)) {
-    const attempt = async (): Promise<CommandResult> => {
-      const plan = await cluster.dt(`cluster take-over ${groupId}`);
-      const index = /every entry up to (\d+)/u.exec(plan.stderr)?.[1];
-      if (index === undefined) {
-        return plan;
-      }
-      disaster.accept(groupId, Number(index));
-      return cluster.dt(`cluster take-over ${groupId} --yes`);
-    };
-    await cluster.retry("cluster take-over", attempt, /is the leader/u);
-  }
+  return pairs.some(isBehind);
 }
 
 /** The groups that a printed plan changes, with the last entry that each keeps. */

@@ -151,7 +151,7 @@ export const SCENARIOS: Scenarios = {
     assert.deepEqual(holders(cluster), [4]);
   },
 
-  async "a replica that a takeover has abandoned keeps its writes"(world) {
+  async "a replica that a recovery has abandoned keeps its writes"(world) {
     const cluster = await startCluster(world, { nodes: 5, settings: SOON_COMPACTED });
     await age(cluster);
     await cluster.complete("cluster add-group --id 7 --replicas 2 --nodes 1,2");
@@ -161,7 +161,8 @@ export const SCENARIOS: Scenarios = {
     const startAbandoned = kill(cluster, 1);
     startSurvivor();
     await world.sleep(10_000);
-    await cluster.complete("cluster take-over 7 --yes");
+    await cluster.complete('cluster recover --confirm "node 1 will never start again"');
+    nodes(cluster, [1]).forEach((machine) => (machine.mayExitUntilMs = Infinity));
     startAbandoned();
     await world.sleep(30_000);
     assert.deepEqual(holders(cluster), [1]);

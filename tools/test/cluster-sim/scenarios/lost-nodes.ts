@@ -7,11 +7,10 @@ import { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
 import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { PLAIN_LAYOUT, type Layout } from "../../../src/cluster-sim/cluster/layout.ts";
-import { CONFIG_FILE, DATA_DIR, type Machine } from "../../../src/cluster-sim/cluster/machine.ts";
+import { DATA_DIR, type Machine } from "../../../src/cluster-sim/cluster/machine.ts";
 import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
 import { install } from "../../../src/cluster-sim/operator/nodes.ts";
 import { loseMachines, recover } from "../../../src/cluster-sim/operator/recovery.ts";
-import { CUT } from "../../../src/cluster-sim/runtime/network.ts";
 import type { World } from "../../../src/cluster-sim/runtime/world.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 import { hostLedgers } from "../../../src/cluster-sim/workloads/ledgers.ts";
@@ -71,16 +70,14 @@ async function start(world: World) {
   return cluster;
 }
 
-async function recoverStopped(cluster: Cluster, sentence: string) {
-  const { machines, initialMembers } = cluster;
+/** Resolves with the command that plans the recovery of a survivor. */
+async function stopForRecovery({ machines, initialMembers }: Cluster) {
   await Promise.all(machines.map((machine) => machine.stop()));
-  const line = [
+  return [
     `log recover ${DATA_DIR}`,
     ...machines.map(({ member }) => `--keep ${member}`),
     ...initialMembers.map(({ member }) => `--start ${member}`),
   ].join(" ");
-  await cluster.complete(`${line} --confirm "${sentence}"`, undefined, machines[0]);
-  return line;
 }
 
 /** Every kind of group loses its majority under load. */
@@ -151,86 +148,17 @@ export const SCENARIOS: Scenarios = {
     assert.ok(lost.every(isAbandoned));
   },
 
-  async "survivors that start long before the recovered node keep their writes"(world) {
+  async "stopped survivors with a majority of the config group are not forced"(world) {
     const cluster = await start(world);
     await loseMachines(cluster, cluster.machines.slice(3), 0);
-    // The config group needs only two of the survivors.
-    const members = cluster.initialMembers.map(
-      ({ member, nodeId }) => `--${nodeId > 3 ? "observer" : "voter"} ${member}`,
-    );
-    await cluster.complete(`cluster change ${members.join(" ")}`);
-    const line = await recoverStopped(cluster, SENTENCE);
-    const [first, ...others] = cluster.machines;
-    assert.ok(first);
-    await cluster.complete(
-      `${line} --group ${PAIR} --confirm "node 5 will never start again"`,
-      undefined,
-      others[0],
-    );
-    others.forEach((machine) => cluster.start(machine));
-    await world.sleep(40_000);
-    await put(cluster, 1, "new");
-    cluster.start(first);
-    await settle(cluster);
-    assert.equal(await values(cluster), "new,old,old,old,none");
-    assert.ok(!first.disk.filesIn(DATA_DIR).includes(`${DATA_DIR}/abandonment.json`));
-  },
-
-  async "nodes that are not administrators finish a recovery, and its observers become voters"(
-    world,
-  ) {
-    const cluster = await startCluster(world, { nodes: 5, observers: 2, isSecured: true });
-    await loseMachines(cluster, cluster.machines.slice(2, 3), 0);
-    await recoverStopped(cluster, "node 3 will never start again");
-    for (const machine of cluster.machines) {
-      const config = JSON.parse(String(machine.files[CONFIG_FILE]));
-      config.auth.admins = ["scram:admin"];
-      machine.files = { ...machine.files, [CONFIG_FILE]: JSON.stringify(config) };
-      machine.start();
-      await world.sleep(15_000);
-    }
-    await settle(cluster);
-    assert.deepEqual(
-      groupOf(cluster, 1).voters.toSorted((a, b) => a - b),
-      [1, 2, 4, 5],
-    );
-  },
-
-  async "lost nodes that return before the recovered node are abandoned when it starts"(world) {
-    const cluster = await start(world);
-    const lost = cluster.machines.slice(3);
-    const disaster = await loseMachines(cluster, lost, 0);
-    await recoverStopped(cluster, SENTENCE);
-    lost.forEach((machine) => (machine.mayExitUntilMs = Infinity));
-    disaster.repower();
-    for (const machine of cluster.machines.toReversed()) {
-      cluster.start(machine);
-      await world.sleep(10_000);
-    }
-    assert.ok(lost.every(isAbandoned));
-  },
-
-  async "a lost node that returns and misses its removal is abandoned"(world) {
-    const cluster = await startCluster(world, { nodes: 3 });
-    const lost = cluster.machines[2] ?? assert.fail();
-    const disaster = await loseMachines(cluster, [lost], 0);
-    await recoverStopped(cluster, "node 3 will never start again");
-    lost.mayExitUntilMs = Infinity;
-    disaster.repower();
+    const line = `${await stopForRecovery(cluster)} --confirm "${SENTENCE}"`;
+    const { stderr } = await cluster.dt(line, cluster.machines[0]);
+    assert.match(stderr, /start them, and run dt cluster recover/u);
     cluster.machines.forEach((machine) => cluster.start(machine));
-    const isCampaigning = ({ raft }: Machine) =>
-      (raft?.group(1)?.status().role ?? "follower") !== "follower";
-    while (!cluster.machines.some(isCampaigning)) {
-      await world.sleep(1);
-    }
-    // The connections outlast this fault.
-    const heal = world.network.impair((_from, to) => to === lost, CUT);
-    while (cluster.machines[0]?.raft?.group(1)?.configuration.members.length !== 2) {
-      await world.sleep(10);
-    }
-    heal();
     await world.sleep(20_000);
-    assert.ok(isAbandoned(lost));
+    await cluster.complete(`cluster recover --confirm "${SENTENCE}"`);
+    await settle(cluster);
+    assert.equal(await values(cluster), "old,old,old,old,none");
   },
 
   async "a survivor that has continued the old history with the lost nodes is rebuilt"(world) {
@@ -238,9 +166,10 @@ export const SCENARIOS: Scenarios = {
     await age(cluster);
     cluster.machines.forEach((machine) => (machine.mayExitUntilMs = Infinity));
     const disaster = await loseMachines(cluster, cluster.machines.slice(2), 0);
-    await recoverStopped(cluster, "node 3, node 4, node 5 will never start again");
     const [first, second] = cluster.machines;
     assert.ok(first && second);
+    const confirm = '--confirm "node 3, node 4, node 5 will never start again"';
+    await cluster.complete(`${await stopForRecovery(cluster)} ${confirm}`, undefined, first);
     disaster.repower();
     cluster.start(second);
     for (let count = 0; count < 100; count++) {
@@ -252,30 +181,6 @@ export const SCENARIOS: Scenarios = {
     assert.ok(disaster.lost.every(isAbandoned));
     assert.notDeepEqual(second.disk.filesIn(`${DATA_DIR}/dropped`), []);
     assert.doesNotMatch((await cluster.dt("kv get key")).stdout, /discarded/u);
-  },
-
-  async "a recovered group adds no abandoned node if its entry is written again meanwhile"(world) {
-    const cluster = await start(world);
-    const disaster = await loseMachines(cluster, cluster.machines.slice(3), 0);
-    await recoverStopped(cluster, SENTENCE);
-    const [first, ...others] = cluster.machines;
-    assert.ok(first);
-    disaster.lost.forEach((machine) => (machine.mayExitUntilMs = Infinity));
-    disaster.repower(disaster.lost.slice(0, 1));
-    others.forEach((machine) => cluster.start(machine));
-    await world.sleep(10_000);
-    await cluster.program(() =>
-      new GroupAdmin(clientOf(cluster)).change(MINORITY, { members: [1, 4, 5], replicas: 4 }),
-    );
-    cluster.start(first);
-    for (let checks = 0; checks < 100; checks++) {
-      await world.sleep(50);
-      const voters: readonly number[] = first.raft?.group(MINORITY)?.configuration.voters ?? [];
-      assert.ok(
-        voters.every((id) => id < 4),
-        `the voters are ${voters.join()}`,
-      );
-    }
   },
 
   "every kind of group recovers after two of five pods have returned with empty volumes": (world) =>

@@ -9,7 +9,9 @@ import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.
 import { underLoad } from "../../../src/cluster-sim/workloads/workloads.ts";
 
 export const SCENARIOS: Scenarios = {
-  async "a takeover loses only the messages after the entry that its plan names"(world) {
+  async "the recovery of two replicas loses only the messages after the entry that its plan names"(
+    world,
+  ) {
     const cluster = await startCluster(world, { settings: SOON_COMPACTED });
     await underLoad(cluster, ["messages"], async () => {
       await age(cluster);
@@ -22,7 +24,7 @@ export const SCENARIOS: Scenarios = {
         await loseMachines(cluster, [leader.machine], 10_000),
         world.random("recovery"),
       );
-      assert.match(world.story.join("\n"), /take-over \d+ --yes/u);
+      assert.match(world.story.join("\n"), /cluster recover --confirm/u);
     });
   },
 

@@ -34,20 +34,15 @@ async function isolateLeader(cluster: ScriptedCluster, replicas: number, crashes
   const sending = assert.rejects(producer.send(topic, "uncommitted"));
   await sleep(100);
   await Promise.all([raft.close(), sending, crashes && survivor.kill()]);
-  return { groupId, mq, untilRead, leader, survivor, heal };
+  return { mq, untilRead, leader, survivor, heal };
 }
 
-/** Checks that running readers get a former leader's uncommitted message after `recover`, and repeat nothing. */
+/** Checks that running readers get a former leader's uncommitted message after a recovery, and repeat nothing. */
 async function diverge(
   cluster: ScriptedCluster,
   { replicas, crashes }: { readonly replicas: number; readonly crashes: boolean },
-  recover: (groupId: number) => Promise<void>,
 ): Promise<void> {
-  const { groupId, mq, untilRead, leader, survivor, heal } = await isolateLeader(
-    cluster,
-    replicas,
-    crashes,
-  );
+  const { mq, untilRead, leader, survivor, heal } = await isolateLeader(cluster, replicas, crashes);
   await sleep(10_000);
   await mq.producer().send(topic, "lost");
   await untilRead("kept", "lost");
@@ -61,7 +56,7 @@ async function diverge(
     cluster.start(survivor.machine);
   }
   await sleep(10_000);
-  await recover(groupId);
+  await recoverCluster(cluster);
   await mq.producer().send(topic, "new");
   await untilRead("kept", "lost", "uncommitted", "new");
 }
@@ -90,17 +85,11 @@ const RECOVERIES: Scenarios = Object.fromEntries(
     return [
       [
         `readers get ${whose} uncommitted message after a recovery`,
-        scripted((cluster) =>
-          diverge(cluster, { replicas: 3, crashes }, () => recoverCluster(cluster)),
-        ),
+        scripted((cluster) => diverge(cluster, { replicas: 3, crashes })),
       ],
       [
-        `readers get ${whose} uncommitted message after a takeover`,
-        scripted((cluster) =>
-          diverge(cluster, { replicas: 2, crashes }, async (groupId) => {
-            await inProcess(cluster.complete(`cluster take-over ${groupId} --yes`));
-          }),
-        ),
+        `readers get ${whose} uncommitted message after the recovery of two replicas`,
+        scripted((cluster) => diverge(cluster, { replicas: 2, crashes })),
       ],
     ];
   }),

@@ -1,4 +1,4 @@
-// An offline recovery of a cluster whose config group keeps its majority. The entries of the groups change only after the start.
+// The recovery of a stopped node whose replicas have lost files.
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "@dt/test-kit";
@@ -34,11 +34,11 @@ async function usedCluster(replicas: number[]) {
       const [, segment] = files.filter((file) => file.endsWith(SEGMENT)).toSorted();
       rmSync(join(groupDir, name === "segment" ? segment! : name), { recursive: true });
     },
-    /** Recovers node 1 after the loss of node 3. */
+    /** Recovers node 1 after the loss of the others. */
     recover: async (action: string) => {
-      const keep = members.slice(0, 2);
+      const keep = members.slice(0, 1);
       const plan = await planRecovery(dataDir, { keep, start: members });
-      expect(plan.groups.map((group) => group.action.kind)).toEqual(["leave", action]);
+      expect(plan.groups.map((group) => group.action.kind)).toEqual(["force", action]);
       await applyRecovery(plan);
       return startApplication(prefix, members, keep);
     },
@@ -76,7 +76,7 @@ test.for([
 test.for([
   { action: "leave", replicas: [1] },
   { action: "force", replicas: [1, 3] },
-  { action: "leave", replicas: [1, 2, 3] },
+  { action: "force", replicas: [1, 2, 3] },
 ])("a replica whose record is lost continues on $replicas", async ({ action, replicas }) => {
   const { app, recover, remove } = await usedCluster(replicas);
   await app.stop();
