@@ -11,8 +11,8 @@ export interface BacklogEvents {
 }
 
 /**
- * Queues calls while their connection is at its flow control limit, or their leader is suspected. They are sent in start order as
- * other calls complete.
+ * Queues calls while their connection is at its flow control limit, their leader is suspected, or its predecessor has yet to return
+ * earlier writes. They are sent in start order as other calls complete.
  */
 export class Backlogs {
   readonly #events: BacklogEvents;
@@ -20,6 +20,8 @@ export class Backlogs {
   #isFull = false;
   /** Routes to drain after the current batch of responses. */
   readonly #due = new Set<GroupRoute>();
+  /** Routes whose backlog is not in start order. */
+  readonly #unsorted = new WeakSet<GroupRoute>();
 
   constructor(events: BacklogEvents) {
     this.#events = events;
@@ -35,6 +37,13 @@ export class Backlogs {
   putLast(call: ClientCall): void {
     call.route.backlog.push(call);
     this.#startTimer();
+  }
+
+  /** Requeues a call that a node has turned away. */
+  putBack(call: ClientCall): void {
+    this.#unsorted.add(call.route);
+    this.putLast(call);
+    this.drain(call.route);
   }
 
   /** Called when a call has completed. */
@@ -75,7 +84,14 @@ export class Backlogs {
     }
   }
 
-  drain({ backlog }: GroupRoute): void {
+  drain(route: GroupRoute): void {
+    const { backlog } = route;
+    if (route.isHeld()) {
+      return;
+    }
+    if (this.#unsorted.delete(route)) {
+      backlog.sort((a, b) => a.serial - b.serial);
+    }
     this.#isFull = false;
     while (!this.#isFull) {
       const call = backlog.shift();

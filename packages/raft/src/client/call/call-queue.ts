@@ -51,6 +51,11 @@ export class CallQueue<Call extends QueuedCall> {
     this.#count++;
   }
 
+  sort(compare: (a: Call, b: Call) => number): void {
+    const calls = this.takeExpired(Infinity).toSorted(compare);
+    calls.forEach((call) => this.push(call));
+  }
+
   /** Removes a call from any position. */
   remove(call: Call): void {
     const at = call.queueSlot - this.#gone;
