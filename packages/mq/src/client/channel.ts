@@ -26,6 +26,8 @@ export interface MqChannel {
   ): Promise<T>;
   /** Returns the id of a node in the client's zone that has a healthy replica of the group, or 0. */
   localReplica?(groupId: number): number;
+  /** The default timeout of a call. @internal */
+  readonly timeoutMs?: number;
   /** True once the application has closed the channel. The calls that fail then are not reported as an outage. */
   readonly isClosed?: boolean;
 }

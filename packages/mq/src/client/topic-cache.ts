@@ -5,12 +5,23 @@ import { decodeJson } from "../group/group-request.ts";
 import { isPattern, matcherOf } from "../group/topic-names.ts";
 import { partitionOf } from "./producer/partitioner.ts";
 import type { MqChannel } from "./channel.ts";
+import { isOutage } from "./outage.ts";
 
 interface Lookup {
   readonly topic: Promise<TopicInfo>;
   readonly timeoutMs: number | undefined;
-  isDone: boolean;
+  /** Orders the lookups by their start. */
+  readonly serial: number;
 }
+
+interface Entry {
+  /** The latest lookup that has succeeded. */
+  known: Lookup | null;
+  pending: Lookup | null;
+}
+
+/** How long `latest` waits. It outlasts a usual election. */
+const REFRESH_MS = 3000;
 
 /** Nothing tells the cache of deleted topics, so it evicts the oldest entry beyond this number. */
 const MAX_TOPICS = 10_000;
@@ -20,7 +31,8 @@ export class TopicCache {
   /** The raft group that stores topic metadata. */
   readonly groupId: number;
   readonly #channel: MqChannel;
-  readonly #topics = new Map<string, Lookup>();
+  readonly #topics = new Map<string, Entry>();
+  #serial = 0;
   /** The coordinator groups change only if a restore or a recovery loses them. */
   #coordinators: Promise<readonly number[]> | null = null;
 
@@ -31,21 +43,54 @@ export class TopicCache {
 
   /** Rejects with DT_MQ_TOPIC_UNKNOWN or with the error of the call. The default timeout is the channel's. */
   find(name: string, timeoutMs?: number): Promise<TopicInfo> {
-    const known = this.#topics.get(name);
-    // A lookup in flight is shared only with callers that have the same timeout.
-    if (known !== undefined && (known.isDone || known.timeoutMs === timeoutMs)) {
+    const { known, pending } = this.#topics.get(name) ?? {};
+    if (known) {
       return known.topic;
     }
-    const lookup = { topic: this.#fetchTopic(name, timeoutMs), timeoutMs, isDone: false };
-    this.#topics.set(name, lookup);
+    // A lookup in flight is shared only with callers that have the same timeout.
+    return pending && pending.timeoutMs === timeoutMs
+      ? pending.topic
+      : this.refresh(name, timeoutMs);
+  }
+
+  /**
+   * Fetches a topic again, because it may have gained partitions. Rejects like `find`, which returns the cached topic meanwhile, and
+   * also after an outage: partitions stay available without the group that stores their metadata.
+   */
+  refresh(name: string, timeoutMs?: number): Promise<TopicInfo> {
+    const entry = this.#topics.getOrInsert(name, { known: null, pending: null });
     if (this.#topics.size > MAX_TOPICS) {
       this.forget(this.#topics.keys().next().value as string);
     }
+    const lookup = { topic: this.#fetchTopic(name, timeoutMs), timeoutMs, serial: ++this.#serial };
+    entry.pending = lookup;
     lookup.topic.then(
-      () => (lookup.isDone = true),
-      () => this.forget(name),
+      () => {
+        if (lookup.serial > (entry.known?.serial ?? 0)) {
+          entry.known = lookup;
+        }
+      },
+      (error: unknown) => {
+        if (entry.known === null || !isOutage(error)) {
+          this.forget(name);
+        }
+      },
     );
     return lookup.topic;
+  }
+
+  /** Like `refresh`, but settles for the cached topic during an outage. That one may lack the newest partitions. */
+  async latest(name: string): Promise<TopicInfo & { readonly isCurrent: boolean }> {
+    const known = this.#topics.get(name)?.known;
+    const timeoutMs = Math.min(REFRESH_MS, this.#channel.timeoutMs ?? Infinity);
+    try {
+      return { ...(await this.refresh(name, known ? timeoutMs : undefined)), isCurrent: true };
+    } catch (error) {
+      if (!known || !isOutage(error)) {
+        throw error;
+      }
+      return { ...(await known.topic), isCurrent: false };
+    }
   }
 
   /** Fetches the current topics that match names or patterns. Rejects like `find` if a named topic does not exist. */

@@ -173,8 +173,7 @@ export class Producer {
 
   #refreshTopics(): void {
     for (const [topic, sender] of this.#senders) {
-      this.#topics.forget(topic);
-      this.#topics.find(topic).then(
+      this.#topics.refresh(topic).then(
         (info) => sender.setPartitions(info),
         // The next send to this topic reports the error.
         (error: unknown) => {

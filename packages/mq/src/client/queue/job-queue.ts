@@ -164,11 +164,16 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     return this;
   }
 
-  /** Returns the queue's settings and its numbers of jobs. */
+  /**
+   * Returns the queue's settings and its numbers of jobs. While the config group is unavailable, it counts the partitions that this
+   * client knows, and `isExact` is false.
+   */
   async status(): Promise<QueueStatus> {
-    const all = await this.#askStatus({ isDetailed: true, omitsDead: this.#history.omitsDead });
+    const { groupIds, isCurrent } = await this.#calls.latest();
+    const { omitsDead } = this.#history;
+    const all = await this.#askStatus(groupIds, { isDetailed: true, omitsDead });
     const counts = { waiting: 0, delayed: 0, running: 0, retrying: 0 };
-    const details = { completed: 0, failed: 0, canceled: 0, isExact: true };
+    const details = { completed: 0, failed: 0, canceled: 0, isExact: isCurrent };
     for (const each of all) {
       JOB_STATES.forEach((state) => (counts[state] += each.counts[state]));
       FINISHED_STATES.forEach((state) => (details[state] += each.details?.[state] ?? 0));
@@ -183,8 +188,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     };
   }
 
-  async #askStatus(wanted: QueueFields<"status">): Promise<QueueReply<"status">[]> {
-    const groupIds = await this.#calls.groupIds();
+  #askStatus(
+    groupIds: readonly number[],
+    wanted: QueueFields<"status">,
+  ): Promise<QueueReply<"status">[]> {
     return Promise.all(groupIds.map((id) => this.#calls.call(id, "status", wanted)));
   }
 
@@ -350,12 +357,12 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
 
   /** No job starts after this has resolved, until `resume`. Running jobs continue, and senders can add more. */
   async pause(): Promise<void> {
-    await this.#calls.configure(await this.#checkName(MqCommand.manageQueue), { isPaused: true });
+    await this.#calls.configure(await this.#allPartitions(), { isPaused: true });
   }
 
   /** Ends a pause. */
   async resume(): Promise<void> {
-    await this.#calls.configure(await this.#checkName(MqCommand.manageQueue), { isPaused: false });
+    await this.#calls.configure(await this.#allPartitions(), { isPaused: false });
   }
 
   /**
@@ -371,7 +378,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     );
     let count = 0;
     try {
-      for (const groupId of await this.#checkName(MqCommand.manageQueue)) {
+      for (const groupId of await this.#allPartitions()) {
         let span: JobSpan | null = { states: [...new Set(states)], offset: 0, endOffset: null };
         while (span !== null) {
           const page: QueueReply<"drain"> = await this.#calls.call(
@@ -424,13 +431,18 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
     });
   }
 
-  /** Resolves with the topic's current partitions. */
-  async #checkName(command: number): Promise<readonly number[]> {
+  /** Checks the name before a change to all partitions, and resolves with them. */
+  async #allPartitions(): Promise<readonly number[]> {
     const groupIds = await this.#calls.groupIds();
+    await this.#checkName(MqCommand.manageQueue, groupIds);
+    return groupIds;
+  }
+
+  async #checkName(command: number, given?: readonly number[]): Promise<void> {
+    const groupIds = given ?? (await this.#calls.latest()).groupIds;
     if (await this.#calls.isUnknown(command, groupIds)) {
       throw new MqError({ code: "DT_MQ_QUEUE_UNKNOWN", topic: this.topic, queue: this.name });
     }
-    return groupIds;
   }
 
   #checkOnce(): Promise<unknown> {
@@ -495,7 +507,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   async #findDeadLetterTopic(): Promise<string | null> {
-    return this.#deadLetterTopic ?? deadLetterTopicOf(await this.#askStatus({}));
+    return this.#deadLetterTopic ?? deadLetterTopicOf(await this.#askStatus(await this.#calls.groupIds(), {}));
   }
 
   async #listUnfinished(partition: number, span: JobSpan, limit: number): Promise<PartitionPage> {

@@ -237,9 +237,8 @@ export class Worker {
 
   /** Discovers the current partitions. */
   async #open(): Promise<void> {
-    this.#names.forEach((name) => this.#topics.forget(name));
     const { deadLetterTopic } = this.#options;
-    const topics = await Promise.all(this.#names.map((name) => this.#topics.find(name)));
+    const topics = await Promise.all(this.#names.map((name) => this.#topics.latest(name)));
     if (deadLetterTopic !== null) {
       // Detect a missing dead-letter topic before the first message needs it.
       await this.#topics.find(deadLetterTopic);
