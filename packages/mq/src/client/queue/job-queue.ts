@@ -507,7 +507,10 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   }
 
   async #findDeadLetterTopic(): Promise<string | null> {
-    return this.#deadLetterTopic ?? deadLetterTopicOf(await this.#askStatus(await this.#calls.groupIds(), {}));
+    return (
+      this.#deadLetterTopic ??
+      deadLetterTopicOf(await this.#askStatus(await this.#calls.groupIds(), {}))
+    );
   }
 
   async #listUnfinished(partition: number, span: JobSpan, limit: number): Promise<PartitionPage> {

@@ -168,9 +168,19 @@ export class TopicHistory {
         read.consumer === FINAL_READER ? [[positionOf(read), read.value]] : [],
       ),
     );
+    const firstReadMs = new Map(
+      this.#reads()
+        .toReversed()
+        .map(({ value, timeMs }) => [value, timeMs]),
+    );
     const mayBeLost = (value: string): boolean => {
       const { call } = this.#sends.get(value) ?? {};
-      return call !== undefined && losses.covers(this.topic, call);
+      // A send that has timed out can still be stored later, but not after its first read.
+      const storedMs = call?.outcome === "unknown" ? (firstReadMs.get(value) ?? 0) : 0;
+      return (
+        call !== undefined &&
+        losses.covers(this.topic, { ...call, endMs: Math.max(call.endMs, storedMs) })
+      );
     };
     // A recovery can also keep the survivor's copy of a retried message, at another offset.
     const isLost = (value: string, position: string): boolean =>
