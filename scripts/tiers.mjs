@@ -150,6 +150,7 @@ export const TIERS = {
     "tools/test/release/",
     "tools/test/installed-from-git",
     "tools/test/guides",
+    "apps/bench/test/released-recovery",
     "apps/bench/test/released-service",
     "apps/bench/test/released-upgrade",
     "apps/bench/test/",
@@ -212,6 +213,7 @@ export const SHARED_EXCEPT = {
 export const FULL_ONLY = [
   "apps/bench/test/compare-",
   "apps/bench/test/loads",
+  "apps/bench/test/released-recovery",
   "apps/bench/test/released-service",
   "apps/bench/test/service-bench",
   "apps/bench/test/workloads",
