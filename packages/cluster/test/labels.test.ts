@@ -3,7 +3,7 @@ import { freePorts } from "@dt/raft/testing/internal";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterAdmin, startNode, type NodeLabels } from "../src/index.ts";
-import { failureDomains } from "../src/admin/fault-tolerance.ts";
+import { failureDomains } from "../src/status/fault-tolerance.ts";
 
 const WAIT = { timeout: 60_000 };
 

@@ -9,7 +9,7 @@ import {
   type ListedGroup,
   type NewGroup,
 } from "../src/index.ts";
-import { isWitnessEntry } from "../src/witness/witness-entry.ts";
+import { isWitnessEntry } from "../src/metadata/witness-entry.ts";
 
 const timeoutMs = 60_000;
 const TRIO = { kind: "tree", members: [1, 2, 3] };

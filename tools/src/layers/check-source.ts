@@ -30,6 +30,13 @@ export function checkSource(
   }
   const packageRule = workspace.kind === "package" ? table[workspace.name] : undefined;
   const area = isProductSource(path) ? areaOf(path) : null;
+  if (area !== null && packageRule?.order?.includes(area) === false) {
+    report(
+      1,
+      "unlisted-area",
+      `src/${area} has no place in the order of ${SCOPE}${workspace.name}; add it to tools/src/layers/import-table.ts`,
+    );
+  }
   const context: SourceContext = { workspace, path, area, packageRule, table, report };
   for (const site of facts.imports) {
     if (site.specifier.startsWith(".")) {
@@ -152,7 +159,13 @@ function checkLayer(context: SourceContext, name: string, line: number): void {
 }
 
 function areaRule({ packageRule, area }: SourceContext): AreaRule | undefined {
-  return area === null ? undefined : packageRule?.areas?.[area];
+  if (area === null) {
+    return undefined;
+  }
+  const order = packageRule?.order;
+  return order?.includes(area) === true
+    ? { areas: order.slice(0, order.indexOf(area)) }
+    : packageRule?.areas?.[area];
 }
 
 function isProductSource(path: string): boolean {

@@ -12,6 +12,8 @@ export interface PackageRule {
   /** The packages in `imports` that only the listed areas may import. */
   readonly importsOnlyFrom?: Readonly<Record<string, readonly string[]>>;
   readonly areas?: Readonly<Record<string, AreaRule>>;
+  /** All areas, from the bottom. Each may import only those before it. */
+  readonly order?: readonly string[];
   /** Areas that are pure functions of their input: no async, no generators, no randomness. */
   readonly pureAreas?: readonly string[];
 }
@@ -37,7 +39,39 @@ export const IMPORT_TABLE: ImportTable = {
   },
   "raft-log-file": { imports: ["codec", "fiber", "raft"] },
   kv: { imports: ["codec", "rpc", "raft"] },
-  cluster: { imports: ["codec", "rpc", "raft", "raft-log-file", "kv"] },
+  cluster: {
+    imports: ["codec", "rpc", "raft", "raft-log-file", "kv"],
+    order: [
+      // Generated code, and the files directly under src.
+      "gen",
+      "exit-code",
+      "errors",
+      "error-code",
+      "address",
+      "loopback",
+      "commands",
+      "time-limit",
+      "retry-until",
+      // The folders. ARCHITECTURE.md describes them.
+      "metadata",
+      "config-group",
+      "status",
+      "placement",
+      "witness",
+      "audit",
+      "acl",
+      "groups",
+      "health",
+      "admin",
+      "offline",
+      "backup",
+      "recovery",
+      "node",
+      // The entry points.
+      "index",
+      "internal",
+    ],
+  },
   service: { imports: ["codec", "rpc", "raft", "cluster"] },
   mq: {
     imports: ["codec", "rpc", "raft", "kv", "cluster"],

@@ -10,6 +10,7 @@ export type Rule =
   | "purity"
   | "reference"
   | "test-cycle"
+  | "unlisted-area"
   | "unlisted-package";
 
 export interface Violation {

@@ -57,6 +57,7 @@ export function violationsInRepository(files: Record<string, string>): string[] 
     ...packageFiles("packages/raft", { dependencies: ["codec", "fiber", "rpc"] }),
     ...packageFiles("packages/raft-log-file", { dependencies: ["codec", "fiber", "raft"] }),
     ...packageFiles("packages/kv", { dependencies: ["codec", "rpc", "raft"] }),
+    ...packageFiles("packages/cluster", { dependencies: ["kv"] }),
     ...files,
   });
 }

@@ -1,8 +1,8 @@
 // Confirms the permissions without a leader. A committed entry is in the logs of a majority of the voters, so any half of
 // the voters has every committed change. If that half has no change that this node has not applied, nothing was revoked.
 import type { RaftClient, RaftGroup, RaftLog } from "@dt/raft";
-import { nodeService } from "../admin/node-reports.ts";
-import { ACL_ROOT } from "./acl-entry.ts";
+import { ACL_ROOT } from "../metadata/names.ts";
+import { nodeService } from "../status/node-reports.ts";
 
 const READ_BYTES = 1 << 20;
 /** A node that is further behind than this must catch up. */

@@ -1,10 +1,8 @@
 import { tryParseJson } from "@dt/codec/internal";
-import * as z from "zod";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { identitySet } from "./identity-set.ts";
+import * as z from "zod";
 
-/** The parent key of the ACL in the cluster metadata. */
-export const ACL_ROOT = "rights";
 export const ROLES = "rights/roles";
 export const USERS = "rights/users";
 export const SWITCH_KEY = "rights/switch";

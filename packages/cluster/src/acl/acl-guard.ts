@@ -1,7 +1,7 @@
-// Hot path while the ACL is enabled: `allows`, per request.
 import type { KvGuard, KvQuota } from "@dt/kv";
 import { outdatedPermissions } from "@dt/kv/internal";
 import type { AuthIdentity, IncomingRequest } from "@dt/rpc";
+import { type Caller, nameOf } from "../config-group/caller.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
 import { MAX_AGE_MS, type AclAge } from "./acl-age.ts";
@@ -11,14 +11,10 @@ import type { LocalAcl } from "./local-acl.ts";
 import type { Principal } from "./principal.ts";
 import type { StoredAcl } from "./stored-acl.ts";
 
+// Hot path while the ACL is enabled: `allows`, per request.
+
 const NO_QUOTAS: readonly KvQuota[] = [];
 const POLL_MS = 50;
-
-/** The identity and remote address of a client. */
-export interface Caller {
-  readonly identity: AuthIdentity;
-  readonly address: string;
-}
 
 /** Checks permissions against this node's replica of the ACL. */
 export class AclGuard implements KvGuard {
@@ -167,8 +163,4 @@ export class AclGuard implements KvGuard {
     }
     return principal;
   }
-}
-
-export function nameOf({ kind, name }: AuthIdentity): string {
-  return `${kind}:${name}`;
 }

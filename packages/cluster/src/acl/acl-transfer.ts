@@ -4,11 +4,12 @@ import { hash } from "node:crypto";
 import type { KvStateMachine } from "@dt/kv";
 import { valuesIn } from "@dt/kv/internal";
 import type { Member, RaftClient } from "@dt/raft";
-import { NO_GROUP, nodeService } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
 import { AclValues, type AclPart, type AclPartRequest } from "../gen/groups.ts";
+import { ACL_ROOT } from "../metadata/names.ts";
+import { NO_GROUP, nodeService } from "../status/node-reports.ts";
 import { MAX_AGE_MS } from "./acl-age.ts";
-import { ACL_ROOT, ROLES, USERS } from "./acl-entry.ts";
+import { ROLES, USERS } from "./acl-entry.ts";
 import type { AclCopy } from "./acl-source.ts";
 
 /** With the rest of its report, a part passes a link that drops full-size packets. */

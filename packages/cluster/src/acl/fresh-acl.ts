@@ -4,9 +4,10 @@
 import { KvError, type KvPermission } from "@dt/kv";
 import { describeDenial } from "@dt/kv/internal";
 import { RaftError, type RaftGroup } from "@dt/raft";
+import type { Caller } from "../config-group/caller.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
-import type { Caller, AclGuard } from "./acl-guard.ts";
+import type { AclGuard } from "./acl-guard.ts";
 
 /** After this long without a leader, a node may have missed that the ACL was enabled. */
 const MAX_AGE_MS = 5000;

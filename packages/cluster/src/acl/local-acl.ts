@@ -1,5 +1,6 @@
 // Hot path: `isOn` and `quotasOf`, per request.
 import type { LocalValue } from "@dt/kv/internal";
+import { ACL_ROOT } from "../metadata/names.ts";
 import {
   decodeQuotas,
   decodeRole,
@@ -8,7 +9,6 @@ import {
   grantsOfRole,
   nameIn,
   QUOTAS_KEY,
-  ACL_ROOT,
   ROLES,
   SWITCH_KEY,
   USERS,

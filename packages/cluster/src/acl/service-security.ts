@@ -9,8 +9,8 @@ import {
   type ScramSecret,
 } from "@dt/rpc";
 import { saslPrep } from "@dt/rpc/internal";
-import type { ClusterSecurity } from "../node/node-options.ts";
-import { nameOf } from "./acl-guard.ts";
+import { nameOf } from "../config-group/caller.ts";
+import type { ClusterSecurity } from "./cluster-security.ts";
 import { mayUse } from "./command-access.ts";
 import { identitySet } from "./identity-set.ts";
 

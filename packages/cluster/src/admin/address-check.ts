@@ -2,8 +2,8 @@ import type { Member, RaftClient } from "@dt/raft";
 import { formatAddress } from "../address.ts";
 import { errorCode } from "../error-code.ts";
 import { ServerError } from "../errors.ts";
+import { connectToNode } from "../status/node-reports.ts";
 import { invalidMembers } from "./admin-errors.ts";
-import { connectToNode } from "./node-reports.ts";
 
 /** A running node accepts a connection within this time. */
 const RESPONSE_MS = 2000;

@@ -1,10 +1,6 @@
 import { RaftError } from "@dt/raft";
 import { ServerError } from "../errors.ts";
-import type { ClusterStatus, NodeRow } from "./cluster-status.ts";
-
-export function isReachable({ reason }: NodeRow): boolean {
-  return reason === "";
-}
+import type { ClusterStatus, NodeRow } from "../status/cluster-status.ts";
 
 export function isKnown({ nodes }: ClusterStatus, nodeId: number): boolean {
   return nodes.some((each) => each.nodeId === nodeId);

@@ -1,7 +1,6 @@
 import { ServerError } from "../errors.ts";
-import { isReachable } from "./admin-errors.ts";
-import type { ClusterStatus, NodeRow } from "./cluster-status.ts";
-import { riskOfDeparture, sparesWith } from "./fault-tolerance.ts";
+import { isReachable, type ClusterStatus, type NodeRow } from "../status/cluster-status.ts";
+import { riskOfDeparture, sparesWith } from "../status/fault-tolerance.ts";
 
 /** Returns an error if the nodes may still lead a group that has a voter elsewhere. */
 export function checkDrained(

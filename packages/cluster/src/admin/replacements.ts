@@ -1,9 +1,9 @@
 import { KvClient } from "@dt/kv";
 import type { Member, RaftClient } from "@dt/raft";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import type { ClusterStatus } from "../status/cluster-status.ts";
 import { checkAddresses } from "./address-check.ts";
 import { invalidMembers, isKnown, notAMember } from "./admin-errors.ts";
-import type { ClusterStatus } from "./cluster-status.ts";
 
 /**
  * Records in the cluster metadata that `successor` replaces a node. The successor becomes a member in the first step, so only this

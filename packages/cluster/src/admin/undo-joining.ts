@@ -1,6 +1,6 @@
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { connectToNode } from "./node-reports.ts";
+import { connectToNode } from "../status/node-reports.ts";
 
 /** The time for each step of an undo, which follows the timeout of the change. */
 const UNDO_MS = 3000;

@@ -2,9 +2,8 @@
 import { isCount, isRecord, tryParseJson } from "@dt/codec/internal";
 import type { ObservedWrite } from "@dt/kv/internal";
 import type { Member } from "@dt/raft";
-import { ACL_ROOT } from "../acl/acl-entry.ts";
 import { GROUPS } from "../metadata/group-entry.ts";
-import { TOPICS } from "../metadata/names.ts";
+import { ACL_ROOT, TOPICS } from "../metadata/names.ts";
 import type { AuditEvent } from "./audit-record.ts";
 
 /** The start of all keys of releases. */

@@ -12,7 +12,7 @@
 // - The expiry of a leased key and an administrator's direct changes to the trail leave no record.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { ByteWriter } from "@dt/codec";
-import { type KvResult, type KvStateMachine, type TxnOperation } from "@dt/kv";
+import type { KvResult, KvStateMachine, TxnOperation } from "@dt/kv";
 import {
   encodeTxns,
   type ObservedWrite,
@@ -25,9 +25,9 @@ import {
 } from "@dt/kv/internal";
 import { type Logger, type Proposal, RaftError, type RaftGroup } from "@dt/raft";
 import type { AuthIdentity, IncomingRequest, PeerInfo } from "@dt/rpc";
-import { nameOf } from "../acl/acl-guard.ts";
-import type { LeaderTasks } from "../node/leader-tasks.ts";
-import { onBehalfOf } from "../node/node-client.ts";
+import { nameOf } from "../config-group/caller.ts";
+import type { LeaderTasks } from "../config-group/leader-tasks.ts";
+import { onBehalfOf } from "../config-group/node-client.ts";
 import { metadataEvents, releaseEvents, RELEASES_PREFIX } from "./audit-events.ts";
 import { AUDIT, type AuditEvent, auditKey, type AuditRecord, type Report } from "./audit-record.ts";
 import { omissionOf } from "./report-filters.ts";

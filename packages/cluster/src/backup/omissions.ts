@@ -1,4 +1,5 @@
 import type { GroupEntry } from "../metadata/group-entry.ts";
+import type { LeftOutMessages } from "../offline/offline-kinds.ts";
 
 /** Identifies a group in reports. */
 export interface NamedGroup {
@@ -12,14 +13,6 @@ export interface NamedGroup {
 /** A group that is missing from a backup. */
 export interface LeftOut extends NamedGroup {
   readonly reason: string;
-}
-
-/** The messages of a topic or partition that are missing from a backup. */
-export interface LeftOutMessages {
-  readonly topic: string;
-  readonly messages: number;
-  /** Jobs are messages, so waiting, delayed and running jobs are lost with them. */
-  readonly pendingJobs: readonly { readonly queue: string; readonly jobs: number }[];
 }
 
 /** Why a group may lack writes, or why a replica was skipped. */

@@ -15,7 +15,7 @@ import { argumentError, checker } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { FLAT_KIND } from "../metadata/names.ts";
 import { hasDefaultReplicas, systemReplicas } from "../metadata/system-groups.ts";
-import { requireQueue } from "../recovery/offline-kinds.ts";
+import { requireQueue } from "../offline/offline-kinds.ts";
 import { firstRevision, newHistory, readHistory, startOf } from "./history.ts";
 import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./new-directory.ts";
 import type { Omissions } from "./omissions.ts";

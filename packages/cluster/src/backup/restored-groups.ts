@@ -1,11 +1,11 @@
-import { type KvStateMachine } from "@dt/kv";
+import type { KvStateMachine } from "@dt/kv";
 import type { Member } from "@dt/raft";
 import { nodeFileSystem, type DataDirectory } from "@dt/raft-log-file";
 import { GroupRecords } from "../groups/group-records.ts";
 import { encodeGroupEntry, groupIdOf, type GroupEntry } from "../metadata/group-entry.ts";
 import { decodeGroups, wantedGroups } from "../metadata/valid-groups.ts";
 import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
-import { isWitnessKey, NO_RECORD } from "../witness/witness-entry.ts";
+import { isWitnessKey, NO_RECORD } from "../metadata/witness-entry.ts";
 
 /** The wanted groups in the cluster metadata, by id. */
 export function groupsIn(directory: KvStateMachine["directory"]): ReadonlyMap<number, GroupEntry> {

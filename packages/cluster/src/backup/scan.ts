@@ -4,15 +4,12 @@ import { surveyTree, type TreeSurvey } from "@dt/kv/internal";
 import { fileError, ServerError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "../metadata/names.ts";
-import { requireQueue, type OfflineOptions } from "../recovery/offline-kinds.ts";
 import {
-  byTopic,
-  nameGroup,
-  UNKNOWN_GROUP,
+  requireQueue,
+  type OfflineOptions,
   type LeftOutMessages,
-  type NamedGroup,
-  type Omissions,
-} from "./omissions.ts";
+} from "../offline/offline-kinds.ts";
+import { byTopic, nameGroup, UNKNOWN_GROUP, type NamedGroup, type Omissions } from "./omissions.ts";
 import { NO_PROGRESS, watched, type StartProgress } from "./progress.ts";
 import { groupsIn } from "./restored-groups.ts";
 import { joined, SavedLog } from "./saved-log.ts";

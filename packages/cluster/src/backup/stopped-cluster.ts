@@ -11,7 +11,7 @@ import {
   OfflineReplica,
   type Position,
   type ReplicaBackup,
-} from "../recovery/offline-replica.ts";
+} from "../offline/offline-replica.ts";
 import {
   reportGroup,
   type BackupWriter,

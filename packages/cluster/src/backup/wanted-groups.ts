@@ -1,6 +1,6 @@
 import { argumentError } from "../errors.ts";
 import { BUILT_IN_KINDS, PARTITION_KIND } from "../metadata/names.ts";
-import { requireQueue, type OfflineOptions } from "../recovery/offline-kinds.ts";
+import { requireQueue, type OfflineOptions } from "../offline/offline-kinds.ts";
 import type { NamedGroup, LeftOut } from "./omissions.ts";
 
 /** Selects what to save in addition to the config group. */

@@ -1,8 +1,8 @@
 import { startsHistory } from "@dt/raft/internal";
-import { askNodes, reportedGroups } from "../admin/node-reports.ts";
+import type { NodeClient } from "../config-group/node-client.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
-import type { NodeClient } from "../node/node-client.ts";
-import { areSameNodes } from "./next-members.ts";
+import { areSameNodes } from "../metadata/next-members.ts";
+import { askNodes, reportedGroups } from "../status/node-reports.ts";
 
 const CHECK_MS = 2000;
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { ServerError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
-import { nextMembers, nextWitness } from "./next-members.ts";
+import { nextMembers, nextWitness } from "../metadata/next-members.ts";
 import { nextStep, type GroupRecord, type SeenEntry } from "./next-step.ts";
 
 const NODE = 1;

@@ -1,11 +1,11 @@
 import type { KvStateMachine } from "@dt/kv";
 import { localNamespaces } from "@dt/kv/internal";
 import { type RaftGroup, KNOWN_FEATURE_LEVEL } from "@dt/raft";
-import { buildClusterStatus, type ClusterStatus } from "../admin/cluster-status.ts";
-import { askNodes } from "../admin/node-reports.ts";
+import type { NodeClient } from "../config-group/node-client.ts";
 import type { ReportedHealth } from "../gen/groups.ts";
-import type { LocalMetadata } from "../metadata/local-metadata.ts";
-import type { NodeClient } from "../node/node-client.ts";
+import type { LocalMetadata } from "../groups/local-metadata.ts";
+import { buildClusterStatus, type ClusterStatus } from "../status/cluster-status.ts";
+import { askNodes } from "../status/node-reports.ts";
 import { lastBackupMs } from "./last-backup.ts";
 import type { MemberWatch } from "./member-watch.ts";
 import type { Scrubber } from "./scrubber.ts";

@@ -21,3 +21,6 @@ export const BUILT_IN_KINDS: readonly string[] = [
   PARTITION_KIND,
   COORDINATOR_KIND,
 ];
+
+/** The parent key of the ACL in the cluster metadata. */
+export const ACL_ROOT = "rights";

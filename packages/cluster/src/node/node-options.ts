@@ -11,35 +11,23 @@ import type {
 } from "@dt/raft";
 import type { ClusterSearch } from "@dt/raft/internal";
 import type { DataDirectory, FileLogOptions, FileSystem } from "@dt/raft-log-file";
-import type { AuthIdentity, ServerOptions } from "@dt/rpc";
+import type { ServerOptions } from "@dt/rpc";
 import { ANY, FLAG, type OptionRules } from "@dt/codec/internal";
 import type { AclGuard } from "../acl/acl-guard.ts";
-import type { AdminPolicy } from "../acl/acl-service.ts";
+import type { ClusterSecurity } from "../acl/cluster-security.ts";
 import type { DenialLog } from "../acl/denial-log.ts";
 import type { HostPort } from "../address.ts";
-import type { FailureDomain } from "../admin/fault-tolerance.ts";
 import type { AuditedCommands } from "../audit/audited-commands.ts";
-import type { ReplicaCheck } from "../consistency/replica-check.ts";
+import type { LeaderTasks } from "../config-group/leader-tasks.ts";
+import type { NodeClient } from "../config-group/node-client.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { GroupKind, KindSource } from "../groups/group-kinds.ts";
-import type { Advertised } from "../zones/advertised.ts";
-import type { NodeLabels } from "../zones/labels.ts";
-import type { LeaderTasks } from "./leader-tasks.ts";
-import type { NodeClient, NodeCredentials } from "./node-client.ts";
 import type { NodeHealth } from "../health/node-health.ts";
-import type { OfflineOptions } from "../recovery/offline-kinds.ts";
-
-/** The TLS settings, authentication and privileged identities of a node. */
-export interface ClusterSecurity extends AdminPolicy {
-  /** Options of the node's RPC server. `authorize` should call `mayUse`, which protects the administration commands. Without it, only members may send them. */
-  readonly serverOptions: Pick<ServerOptions, "tls" | "auth" | "authorize">;
-  /** Options for connections to other nodes. */
-  readonly clientOptions: NodeCredentials;
-  /** Whether an identity may take part in replication. Required with `serverOptions.auth`. */
-  readonly isMember: ((identity: AuthIdentity) => boolean) | undefined;
-  /** A node that cannot confirm its permissions uses the last known ones, and so may miss a revocation. Default false. */
-  readonly allowStalePermissions?: boolean | undefined;
-}
+import type { ReplicaCheck } from "../health/replica-check.ts";
+import type { Advertised } from "../metadata/advertised.ts";
+import type { NodeLabels } from "../metadata/labels.ts";
+import type { OfflineOptions } from "../offline/offline-kinds.ts";
+import type { FailureDomain } from "../status/fault-tolerance.ts";
 
 /** A logger such as pino. If it has `child`, each line includes its `component`. */
 export interface NodeLogger extends Logger {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { ClusterStatus, GroupRow, NodeRow } from "../admin/cluster-status.ts";
-import { riskOfAbsence, riskOfDeparture } from "../admin/fault-tolerance.ts";
+import type { ClusterStatus, GroupRow, NodeRow } from "../status/cluster-status.ts";
+import { riskOfAbsence, riskOfDeparture } from "../status/fault-tolerance.ts";
 import { nextDeparture } from "./departure.ts";
 import { placeEvenly } from "./placement.ts";
 import { planReplicas } from "./resize-plan.ts";

@@ -1,8 +1,8 @@
 import type { Member, MemberTarget } from "@dt/raft";
-import type { ClusterStatus, GroupRow } from "../admin/cluster-status.ts";
 import { ServerError } from "../errors.ts";
+import { labelsByNode } from "../metadata/labels.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { labelsByNode } from "../zones/labels.ts";
+import type { ClusterStatus, GroupRow } from "../status/cluster-status.ts";
 import { toPlaced } from "./placed-groups.ts";
 import type { PlacementStrategy } from "./placement.ts";
 import { Spread } from "./spread.ts";

@@ -1,5 +1,5 @@
-import type { GroupRow } from "../admin/cluster-status.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import type { GroupRow } from "../status/cluster-status.ts";
 import type { PlacedGroup } from "./placement.ts";
 
 /** The input of a placement strategy. A strategy may not change the voters of the config group. */

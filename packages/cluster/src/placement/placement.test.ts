@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import type { LabelsByNode } from "../zones/labels.ts";
+import type { LabelsByNode } from "../metadata/labels.ts";
 import { placeEvenly, placeTogether, type PlacedGroup } from "./placement.ts";
 import { Spread } from "./spread.ts";
 

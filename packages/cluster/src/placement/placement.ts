@@ -1,4 +1,4 @@
-import type { LabelsByNode } from "../zones/labels.ts";
+import type { LabelsByNode } from "../metadata/labels.ts";
 import { Spread } from "./spread.ts";
 
 /** A group and its current nodes, as input to a `PlacementStrategy`. */

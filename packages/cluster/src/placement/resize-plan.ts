@@ -1,9 +1,8 @@
-import { isReachable } from "../admin/admin-errors.ts";
-import type { ClusterStatus, GroupRow } from "../admin/cluster-status.ts";
-import { areSameNodes } from "../groups/next-members.ts";
+import { labelsByNode, type LabelsByNode } from "../metadata/labels.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { areSameNodes } from "../metadata/next-members.ts";
 import { needsWitness } from "../metadata/wanted-replicas.ts";
-import { labelsByNode, type LabelsByNode } from "../zones/labels.ts";
+import { isReachable, type ClusterStatus, type GroupRow } from "../status/cluster-status.ts";
 import { toPlaced } from "./placed-groups.ts";
 import type { PlacedGroup, Placement, PlacementStrategy } from "./placement.ts";
 import { Spread } from "./spread.ts";

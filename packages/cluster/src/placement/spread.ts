@@ -1,4 +1,4 @@
-import type { LabelsByNode } from "../zones/labels.ts";
+import type { LabelsByNode } from "../metadata/labels.ts";
 
 /** Each criterion of `Spread` outweighs all later ones. */
 const SHARED_ZONE = 2 ** 32;

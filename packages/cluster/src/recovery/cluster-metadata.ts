@@ -8,8 +8,8 @@ import { surveyTree, valuesIn } from "@dt/kv/internal";
 import { scanSnapshot } from "../backup/scan.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID, TOPICS } from "../metadata/names.ts";
-import { OfflineReplica } from "./offline-replica.ts";
-import { groupEntriesIn, isMetadataEntry } from "./recovered-groups.ts";
+import { groupEntriesIn, isMetadataEntry } from "../metadata/recovered-groups.ts";
+import { OfflineReplica } from "../offline/offline-replica.ts";
 
 /** The cluster metadata in a stopped node's config group. */
 export interface ClusterMetadata {

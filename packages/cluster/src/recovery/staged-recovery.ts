@@ -5,16 +5,16 @@ import { errorCodeOf, messageOf } from "@dt/codec/internal";
 import type { Member } from "@dt/raft";
 import { nodeFileSystem, type DataDirectory, type FileSystem } from "@dt/raft-log-file";
 import { readText, writeText } from "@dt/raft-log-file/internal";
-import * as z from "zod";
 import { auditKey, type AuditRecord } from "../audit/audit-record.ts";
+import { MEMBERS } from "../config-group/stored-members.ts";
 import { argumentError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { MEMBERS } from "../node/stored-members.ts";
+import { putMetadata } from "../metadata/recovered-groups.ts";
+import type { OfflineOptions } from "../offline/offline-kinds.ts";
 import { ID } from "./abandonment.ts";
 import { applyRecovery } from "./apply-recovery.ts";
-import type { OfflineOptions } from "./offline-kinds.ts";
-import { putMetadata } from "./recovered-groups.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
+import * as z from "zod";
 
 const NAME = "staged-recovery.json";
 /** The file has this name once the logs may have changed. From then on, every start must finish the part. */

@@ -17,7 +17,7 @@ import {
   type WitnessQuestion,
 } from "../gen/witness.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { toRecord, toWord } from "./witness-entry.ts";
+import { toRecord, toWord } from "../metadata/witness-entry.ts";
 
 /** The most requests in one call. It limits how long groups that lose the same host delay each other. */
 const MAX_QUESTIONS = 500;

@@ -1,10 +1,12 @@
 import { dirname } from "node:path/posix";
 import { messageOf } from "@dt/codec/internal";
-import { type KvResult, type KvStateMachine } from "@dt/kv";
+import type { KvResult, KvStateMachine } from "@dt/kv";
 import type { RaftGroup, WitnessKey } from "@dt/raft";
 import { addService, ServiceError, type CommandTable } from "@dt/rpc";
 import { valuesIn } from "@dt/kv/internal";
 import { WITNESS_COMMANDS } from "../commands.ts";
+import { swapLocally } from "../config-group/swap-locally.ts";
+import { whenReadable } from "../config-group/when-readable.ts";
 import {
   WitnessesDefinition,
   type WitnessResponses,
@@ -19,9 +21,7 @@ import {
   toRecord,
   toWord,
   witnessKey,
-} from "./witness-entry.ts";
-import { swapLocally } from "../metadata/swap-locally.ts";
-import { whenReadable } from "../groups/when-readable.ts";
+} from "../metadata/witness-entry.ts";
 
 type ConfigGroup = Pick<RaftGroup<KvResult>, "read" | "propose">;
 

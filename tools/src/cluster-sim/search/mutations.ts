@@ -115,7 +115,7 @@ export const MUTATIONS: readonly Mutation[] = [
     id: "lost-coordinator-skips-the-backlog",
     patches: [
       {
-        file: "cluster/recovery/recovered-groups.js",
+        file: "cluster/metadata/recovered-groups.js",
         find: "emptiedMs: Date.now()",
         replace: "emptiedMs: 0",
       },
@@ -142,7 +142,7 @@ export const MUTATIONS: readonly Mutation[] = [
     id: "topic-created-in-restart-lacks-replica",
     patches: [
       {
-        file: "cluster/metadata/group-admin.js",
+        file: "cluster/admin/group-admin.js",
         find: "voters, unreachable)",
         replace: "voters, [])",
       },
@@ -266,7 +266,7 @@ export const MUTATIONS: readonly Mutation[] = [
     id: "permissions-are-ignored",
     patches: [
       {
-        file: "cluster/node/start-node.js",
+        file: "cluster/node/node-host.js",
         find: "security.hasAllPermissions(caller)",
         replace: "true",
       },

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import type { NodeResponse } from "../admin/node-reports.ts";
 import type { ReportedGroup } from "../gen/groups.ts";
-import type { ListedGroup } from "./group-entry.ts";
+import type { ListedGroup } from "../metadata/group-entry.ts";
+import type { NodeResponse } from "../status/node-reports.ts";
 import { isEnding, problemsOf } from "./new-group-check.ts";
 
 const WANTED = { groupId: 2, kind: "tree", members: [1, 2] };

@@ -3,8 +3,8 @@ import { digestPart } from "@dt/kv/internal";
 import type { RaftServer } from "@dt/raft";
 import { addService, type CommandTable } from "@dt/rpc";
 import { REPLICA_COMMANDS } from "../commands.ts";
+import { whenReadable } from "../config-group/when-readable.ts";
 import { ReplicasDefinition, type DigestReply, type DigestRequest } from "../gen/replicas.ts";
-import { whenReadable } from "../groups/when-readable.ts";
 
 const NOTHING: DigestReply = { digest: "", isBehind: false };
 

@@ -1,8 +1,8 @@
-import { isFromOtherNode, type NodeResponse } from "../admin/node-reports.ts";
 import { ServerError } from "../errors.ts";
-import { areSameNodes } from "../groups/next-members.ts";
-import type { GroupEntry, ListedGroup } from "./group-entry.ts";
-import { validEntry } from "./valid-groups.ts";
+import type { GroupEntry, ListedGroup } from "../metadata/group-entry.ts";
+import { areSameNodes } from "../metadata/next-members.ts";
+import { validEntry } from "../metadata/valid-groups.ts";
+import { isFromOtherNode, type NodeResponse } from "../status/node-reports.ts";
 
 /** A group to be added. */
 export interface WantedGroup {

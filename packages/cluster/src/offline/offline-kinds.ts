@@ -10,9 +10,8 @@ import {
   MemoryWitnessStore,
 } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
-import { checkParts, type GroupParts, type ReplicaContext } from "../groups/group-kinds.ts";
-import type { LeftOutMessages } from "../backup/omissions.ts";
 import { argumentError } from "../errors.ts";
+import { checkParts, type GroupParts, type ReplicaContext } from "../groups/group-kinds.ts";
 import { replicaDirectory, withDirectory } from "../groups/replica-directory.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { FLAT_KIND, TREE_KIND } from "../metadata/names.ts";
@@ -109,4 +108,12 @@ export function requireQueue({ queue }: OfflineOptions): OfflineQueue {
     throw argumentError("topics need the option `queue`: pass offlineQueue of dt/mq/broker");
   }
   return queue;
+}
+
+/** The messages of a topic or partition that are missing from a backup. */
+export interface LeftOutMessages {
+  readonly topic: string;
+  readonly messages: number;
+  /** Jobs are messages, so waiting, delayed and running jobs are lost with them. */
+  readonly pendingJobs: readonly { readonly queue: string; readonly jobs: number }[];
 }

@@ -1,9 +1,9 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient, type Configuration } from "@dt/raft";
 import type { ClientOptions, PeerInfo } from "@dt/rpc";
-import { type Caller, nameOf } from "../acl/acl-guard.ts";
 import { ServerError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { type Caller, nameOf } from "./caller.ts";
 
 const CALL_MS = 10_000;
 /** The role announced by connections that serve clients of other protocols. */

@@ -1,5 +1,5 @@
 import { ByteWriter } from "@dt/codec";
-import { type KvResult } from "@dt/kv";
+import type { KvResult } from "@dt/kv";
 import type { RaftGroup } from "@dt/raft";
 import { ServiceError, Status } from "@dt/rpc";
 import { DIRECTORY_KINDS, encodeCas, EntryKind } from "@dt/kv/internal";

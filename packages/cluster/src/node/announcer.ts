@@ -1,17 +1,17 @@
 import { ByteWriter } from "@dt/codec";
-import { type KvStateMachine } from "@dt/kv";
+import type { KvStateMachine } from "@dt/kv";
 import { valueAt, DIRECTORY_KINDS, encodePut, EntryKind } from "@dt/kv/internal";
 import { asServiceError, type Logger, type Member, type RaftGroup } from "@dt/raft";
-import { NO_GROUP, nodeService } from "../admin/node-reports.ts";
+import type { NodeClient } from "../config-group/node-client.ts";
 import type { AnnouncedNode } from "../gen/groups.ts";
-import type { NodeClient } from "../node/node-client.ts";
 import {
   advertisedKey,
   decodeAdvertised,
   encodeAdvertised,
   type Advertised,
-} from "./advertised.ts";
-import { encodeNodeEntry, nodeKey, type NodeEntry, type Topology } from "./labels.ts";
+} from "../metadata/advertised.ts";
+import { encodeNodeEntry, nodeKey, type NodeEntry, type Topology } from "../metadata/labels.ts";
+import { NO_GROUP, nodeService } from "../status/node-reports.ts";
 
 const CHECK_MS = 500;
 const RESPONSE_MS = 2000;

@@ -1,17 +1,18 @@
 import type { KvResult } from "@dt/kv";
 import type { Logger, RaftGroup } from "@dt/raft";
 import { startsHistory } from "@dt/raft/internal";
-import { askNodes, reportedGroups, type NodeResponse } from "../admin/node-reports.ts";
-import { changedEntry, GroupAdmin } from "../metadata/group-admin.ts";
+import type { LeaderTerm } from "../config-group/leader-tasks.ts";
+import type { NodeClient } from "../config-group/node-client.ts";
+import { swapLocally } from "../config-group/swap-locally.ts";
+import type { LocalMetadata } from "../groups/local-metadata.ts";
 import { encodeGroupEntry, groupKey, type GroupEntry } from "../metadata/group-entry.ts";
-import type { LocalMetadata } from "../metadata/local-metadata.ts";
-import { swapLocally } from "../metadata/swap-locally.ts";
+import { recoveredEntry } from "../metadata/recovered-groups.ts";
 import { wantedGroups } from "../metadata/valid-groups.ts";
 import { awaitsWitnessChange } from "../metadata/wanted-replicas.ts";
-import type { LeaderTerm } from "../node/leader-tasks.ts";
-import type { NodeClient } from "../node/node-client.ts";
-import { recoveredEntry } from "../recovery/recovered-groups.ts";
-import { Spread } from "./spread.ts";
+import { Spread } from "../placement/spread.ts";
+import { askNodes, reportedGroups, type NodeResponse } from "../status/node-reports.ts";
+import { GroupAdmin } from "./group-admin.ts";
+import { changedEntry } from "../metadata/entry-changes.ts";
 
 const CHECK_MS = 5000;
 const RESPONSE_MS = 2000;

@@ -2,10 +2,10 @@ import { KvStateMachine } from "@dt/kv";
 import { digestNext, type PartDigest } from "@dt/kv/internal";
 import type { Member, RaftGroup, RaftServer, Logger } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
-import { connectToNode } from "../admin/node-reports.ts";
 import { REPLICA_COMMANDS } from "../commands.ts";
+import type { NodeClient } from "../config-group/node-client.ts";
 import { ReplicasDefinition } from "../gen/replicas.ts";
-import type { NodeClient } from "../node/node-client.ts";
+import { connectToNode } from "../status/node-reports.ts";
 
 /** The bytes of a tree that are hashed in one step. This takes well under a millisecond on each replica. */
 const PART_BYTES = 64 << 10;

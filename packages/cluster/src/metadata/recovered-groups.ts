@@ -1,11 +1,11 @@
 import { ByteWriter } from "@dt/codec";
-import { type KvStateMachine } from "@dt/kv";
+import type { KvStateMachine } from "@dt/kv";
 import { historyTerm } from "@dt/raft/internal";
 import { DIRECTORY_KINDS, encodePut, EntryKind } from "@dt/kv/internal";
-import { encodeGroupEntry, groupKey, GROUPS, type GroupEntry } from "../metadata/group-entry.ts";
-import { decodeGroups, validGroups } from "../metadata/valid-groups.ts";
-import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
-import { isWitnessEntry } from "../witness/witness-entry.ts";
+import { encodeGroupEntry, groupKey, GROUPS, type GroupEntry } from "./group-entry.ts";
+import { decodeGroups, validGroups } from "./valid-groups.ts";
+import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "./wanted-replicas.ts";
+import { isWitnessEntry } from "./witness-entry.ts";
 
 /** The offset of the key in the output of `encodeCas`. */
 const CAS_KEY_AT = 3;

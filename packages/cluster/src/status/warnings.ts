@@ -1,5 +1,5 @@
-import { NO_SPACE, span } from "../admin/group-health.ts";
 import type { NodeReport } from "../gen/groups.ts";
+import { NO_SPACE, span } from "./group-health.ts";
 
 /** Above the error of a reading. The alert ClocksDiffer has the same limit. */
 const MAX_CLOCK_OFFSET_MS = 2000;

@@ -2,13 +2,13 @@ import { join } from "node:path";
 import type { Logger, Member, RaftGroup, RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { readText, writeText } from "@dt/raft-log-file/internal";
-import * as z from "zod";
 import { formatAddress, type HostPort } from "../address.ts";
 import { ADDRESSES_COMMAND } from "../commands.ts";
-import { hasMoved, withAddresses } from "../groups/next-members.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { hasMoved, withAddresses } from "../metadata/next-members.ts";
 import type { NodeClient } from "./node-client.ts";
 import { MEMBERS } from "./stored-members.ts";
+import * as z from "zod";
 
 const CHECK_MS = 250;
 const REPORT_LASTS_MS = 2000;

@@ -4,9 +4,9 @@ import { KvStateMachine } from "@dt/kv";
 import type { Member, RaftGroup, RaftServer, Logger } from "@dt/raft";
 import type { FileSystem } from "@dt/raft-log-file";
 import { removeIfThere, withFile, writeFrom } from "@dt/raft-log-file/internal";
-import { askNodes } from "../admin/node-reports.ts";
+import type { NodeClient } from "../config-group/node-client.ts";
+import { askNodes } from "../status/node-reports.ts";
 import { DiskSpace, type Space } from "./disk-space.ts";
-import type { NodeClient } from "./node-client.ts";
 
 const POLL_MS = 500;
 const ASK_MS = 2000;

@@ -1,7 +1,8 @@
-import type { Configuration, Member } from "@dt/raft";
-import { areSameNodes } from "../groups/next-members.ts";
+import type { Member, Configuration } from "@dt/raft";
 import type { ListedGroup } from "../metadata/group-entry.ts";
+import { labelsOf, NO_TOPOLOGY, type NodeLabels, type Topology } from "../metadata/labels.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { areSameNodes } from "../metadata/next-members.ts";
 import { withSystemReplicas } from "../metadata/system-groups.ts";
 import { validEntry } from "../metadata/valid-groups.ts";
 import {
@@ -9,7 +10,6 @@ import {
   describeUnderReplication,
   REPLICAS_WITH_WITNESS,
 } from "../metadata/wanted-replicas.ts";
-import { labelsOf, NO_TOPOLOGY, type NodeLabels, type Topology } from "../zones/labels.ts";
 import {
   followedIn,
   NO_RECORD_SPARE,
@@ -322,3 +322,16 @@ function nodeRow(
 }
 
 const SILENT = { report: null, reason: "not queried" };
+
+export function isReachable({ reason }: NodeRow): boolean {
+  return reason === "";
+}
+
+export function rowsById({ groups }: ClusterStatus): ReadonlyMap<number, GroupRow> {
+  return new Map(groups.map((group) => [group.groupId, group]));
+}
+
+/** The nodes that get no new replica at the moment, but are expected back. */
+export function unavailableIn({ nodes }: ClusterStatus): number[] {
+  return nodes.flatMap((node) => (!isReachable(node) || node.isDrained ? node.nodeId : []));
+}

@@ -1,33 +1,20 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { ANY, FLAG, type OptionRules } from "@dt/codec/internal";
+import { ANY, FLAG } from "@dt/codec/internal";
 import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
 import { listEntries } from "@dt/kv/internal";
-import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessKey } from "@dt/raft";
-import { historyTerm } from "@dt/raft/internal";
+import { RaftAdmin, type RaftClient, type WitnessKey } from "@dt/raft";
 import { RpcError, Status } from "@dt/rpc";
-import {
-  askCandidates,
-  askNodes,
-  isFromOtherNode,
-  reportedGroups,
-  type NodeResponse,
-} from "../admin/node-reports.ts";
 import { ServerError, checker } from "../errors.ts";
-import { areSameNodes } from "../groups/next-members.ts";
-import { retryUntil } from "../retry-until.ts";
-import { ClusterWitnessStore, isFailedProposal } from "../witness/cluster-witness-store.ts";
-import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
+import { creationTermOf, KEPT_DELETED } from "../metadata/creation-term.ts";
 import {
-  decodeTopology,
-  labelsByNode,
-  LEADER_ZONES_KEY,
-  TOPOLOGY,
-  type LabelsByNode,
-  type Topology,
-} from "../zones/labels.ts";
-import { creationTermOf, KEPT_DELETED } from "./creation-term.ts";
+  type NewGroup,
+  NEW_GROUP_RULES,
+  type GroupChange,
+  GROUP_CHANGE_RULES,
+  newEntry,
+  changedEntry,
+} from "../metadata/entry-changes.ts";
 import {
-  checkGroupEntry,
   decodeGroupEntry,
   encodeGroupEntry,
   FIRST_WITNESS,
@@ -37,82 +24,37 @@ import {
   GROUPS,
   type GroupEntry,
   type ListedGroup,
-} from "./group-entry.ts";
-import { CONFIG_GROUP_ID, TOPICS } from "./names.ts";
-import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
-import { ETCD_STORE_KEY, etcdGroupIn, hasDefaultReplicas } from "./system-groups.ts";
-import { validEntry, validGroups, wantedGroups } from "./valid-groups.ts";
+} from "../metadata/group-entry.ts";
+import {
+  decodeTopology,
+  labelsByNode,
+  LEADER_ZONES_KEY,
+  TOPOLOGY,
+  type LabelsByNode,
+  type Topology,
+} from "../metadata/labels.ts";
+import { CONFIG_GROUP_ID, TOPICS } from "../metadata/names.ts";
+import { idAfter, idAfterLost } from "../metadata/next-group-id.ts";
+import { areSameNodes } from "../metadata/next-members.ts";
+import { ETCD_STORE_KEY, etcdGroupIn } from "../metadata/system-groups.ts";
+import { validEntry, wantedGroups } from "../metadata/valid-groups.ts";
 import {
   awaitsWitnessChange,
   needsTopicCount,
   topicCounts,
   wantedReplicas,
-} from "./wanted-replicas.ts";
-
-const GROUP_CHANGE_RULES: OptionRules<GroupChange> = {
-  members: ANY,
-  replicas: ANY,
-  options: ANY,
-  leaderZones: ANY,
-  awaited: ANY,
-  isChosen: FLAG,
-};
-const NEW_GROUP_RULES: OptionRules<NewGroup> = {
-  groupId: ANY,
-  kind: ANY,
-  members: ANY,
-  replicas: ANY,
-  options: ANY,
-  topic: ANY,
-  hasWitness: FLAG,
-  leaderZones: ANY,
-  awaited: ANY,
-  creationTerm: ANY,
-  defaultReplicas: ANY,
-};
-
-/** The definition of a group for `GroupAdmin.add`. */
-export interface NewGroup {
-  /** Default: one above the highest id ever used. */
-  readonly groupId?: number | undefined;
-  readonly kind: string;
-  /** The ids of the voting nodes. */
-  readonly members: readonly number[];
-  /** The wanted replica count. `ClusterAdmin.widen` adds the replicas that are missing. Default: the number of `members`. */
-  readonly replicas?: number | undefined;
-  readonly options?: GroupOptions | undefined;
-  /** The `dt/mq` topic that the group belongs to. */
-  readonly topic?: string | undefined;
-  /** Use two members and a witness instead of three members. Default: false. */
-  readonly hasWitness?: boolean | undefined;
-  /** The preferred leader zones, best first. Default: those of the cluster. */
-  readonly leaderZones?: readonly string[] | undefined;
-  /** The unavailable nodes. Those in `members` start their replicas when they return, and the others get the missing ones. @internal */
-  readonly awaited?: readonly number[];
-  /** See `creationTermOf`. @internal */
-  readonly creationTerm?: number | undefined;
-  /** See `GroupEntry.defaultReplicas`. @internal */
-  readonly defaultReplicas?: number | undefined;
-}
-
-/** The properties of a group that can be changed while it runs. */
-export interface GroupChange {
-  /** The ids of the nodes that should vote in the group. */
-  readonly members?: readonly number[];
-  /**
-   * The wanted replica count. Default: the number of `members` if that changes, otherwise the current count. With
-   * `members` it is a resize: the cluster then adds a witness to two members, and removes one that is no longer needed.
-   */
-  readonly replicas?: number;
-  /** Replaces all options of the entry. Omitted options fall back to those of the kind and the node. */
-  readonly options?: GroupOptions;
-  /** The preferred leader zones, best first. An empty list selects those of the cluster. */
-  readonly leaderZones?: readonly string[];
-  /** The unavailable nodes, which get the missing replicas when they return. @internal */
-  readonly awaited?: readonly number[];
-  /** False if `replicas` repeats the wanted count, so that a system group keeps following the voters. @internal */
-  readonly isChosen?: boolean;
-}
+} from "../metadata/wanted-replicas.ts";
+import { witnessesOf, witnessKey, WITNESSES } from "../metadata/witness-entry.ts";
+import { retryUntil } from "../retry-until.ts";
+import {
+  askCandidates,
+  askNodes,
+  isFromOtherNode,
+  reportedGroups,
+  type NodeResponse,
+} from "../status/node-reports.ts";
+import { ClusterWitnessStore, isFailedProposal } from "../witness/cluster-witness-store.ts";
+import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
 
 /** Options of `GroupAdmin` and `ClusterAdmin`. */
 export interface AdminOptions {
@@ -686,92 +628,6 @@ export class GroupAdmin {
     const result = await this.#tree.cas(groupKey(groupId), { revision }, text);
     return result.isSwapped ? result.revision : null;
   }
-}
-
-/** The entry after `GroupAdmin.change`. Throws DT_SERVER_GROUP_INVALID. */
-export function changedEntry(
-  groupId: number,
-  entry: GroupEntry,
-  { awaited = entry.awaited, isChosen = true, ...change }: GroupChange,
-): GroupEntry {
-  const { length } = change.members ?? entry.members;
-  const resized = length === entry.members.length ? {} : { replicas: length };
-  const { wantsWitness: _earlier, awaited: _before, ...rest } = entry;
-  const isResize = change.members !== undefined && change.replicas !== undefined;
-  const { replicas } = { ...resized, ...change };
-  const source = replicas !== undefined &&
-    hasDefaultReplicas(entry) &&
-    (isChosen || replicas !== entry.replicas) && { defaultReplicas: isChosen ? 0 : replicas };
-  const checked = checkGroupEntry(groupId, { ...rest, ...resized, ...change, ...source });
-  const next = { ...checked, ...awaiting(checked.members, checked.replicas ?? 0, awaited) };
-  const wantsWitness = isResize ? entry.witness === undefined : entry.wantsWitness;
-  const unfinished = { ...next, wantsWitness };
-  return awaitsWitnessChange(unfinished) ? unfinished : next;
-}
-
-function awaiting(
-  members: readonly number[],
-  replicas: number,
-  unavailable: readonly number[] = [],
-): Pick<GroupEntry, "awaited"> {
-  const awaited = unavailable.filter((id) => !members.includes(id));
-  return members.length < replicas && awaited.length > 0 ? { awaited } : {};
-}
-
-/** One above the highest id ever used. `listed` is in id order. */
-function idAfter(listed: readonly ListedGroup[]): number {
-  return Math.max(CONFIG_GROUP_ID, listed.at(-1)?.groupId ?? 0) + 1;
-}
-
-/**
- * A restore or a recovery can lose the newest groups. Running clients have cached their ids, and would send the messages of a lost
- * topic to a new one. The ids therefore continue at the history's first term, which follows the clock.
- */
-function idAfterLost(
-  listed: readonly ListedGroup[],
-  history: { readonly term: number; readonly startMs: number } | undefined,
-): number {
-  if (history !== undefined) {
-    return history.startMs > 0 ? historyTerm(0, history.startMs) : history.term;
-  }
-  // Below `NEW_HISTORY_LEVEL`, only the entries record the history.
-  return validGroups(listed).reduce((id, { entry }) => Math.max(id, entry.firstTerm ?? 0), 0);
-}
-
-/** `previous` is the removed incarnation that had this id, or null. */
-function newEntry(
-  groupId: number,
-  {
-    kind,
-    members,
-    replicas = members.length,
-    options = {},
-    topic,
-    leaderZones,
-    hasWitness = false,
-    awaited,
-    creationTerm,
-    defaultReplicas,
-  }: NewGroup,
-  previous: number | null,
-): GroupEntry {
-  return checkGroupEntry(groupId, {
-    kind,
-    members,
-    founders: members,
-    replicas,
-    options,
-    state: "wanted",
-    // A timestamp keeps it distinct from incarnations that are missing from restored metadata.
-    incarnation: Math.max(Date.now(), (previous ?? 0) + 1),
-    ...(previous === null ? {} : { previous }),
-    ...(topic === undefined ? {} : { topic }),
-    ...(creationTerm === undefined ? {} : { creationTerm }),
-    ...(defaultReplicas === undefined ? {} : { defaultReplicas }),
-    ...(leaderZones && { leaderZones }),
-    ...awaiting(members, replicas, awaited),
-    ...(hasWitness ? { witness: FIRST_WITNESS } : {}),
-  });
 }
 
 /** The incarnation of a removed group. Null for any other group. */

@@ -1,23 +1,23 @@
-import { type KvStateMachine } from "@dt/kv";
+import type { KvStateMachine } from "@dt/kv";
 import { changedValuesIn, valuesIn } from "@dt/kv/internal";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
-import type { Listed } from "../admin/cluster-status.ts";
-import { domainsOf, type FailureDomain } from "../admin/fault-tolerance.ts";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
-import type { SeenEntry } from "../groups/next-step.ts";
-import { Spread } from "../placement/spread.ts";
-import { decodeTopology, NO_TOPOLOGY, TOPOLOGY, type Topology } from "../zones/labels.ts";
 import {
   decodeGroupEntry,
   groupIdOf,
   GROUPS,
   isDeletedPartition,
   type ListedGroup,
-} from "./group-entry.ts";
-import { CONFIG_GROUP_ID } from "./names.ts";
-import { ETCD_STORE_KEY, etcdGroupIn, withSystemReplicas } from "./system-groups.ts";
-import { validEntry, wantedGroups } from "./valid-groups.ts";
-import { countReplicas, wantedReplicasIn } from "./wanted-replicas.ts";
+} from "../metadata/group-entry.ts";
+import { decodeTopology, NO_TOPOLOGY, TOPOLOGY, type Topology } from "../metadata/labels.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { ETCD_STORE_KEY, etcdGroupIn, withSystemReplicas } from "../metadata/system-groups.ts";
+import { validEntry, wantedGroups } from "../metadata/valid-groups.ts";
+import { countReplicas, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
+import { Spread } from "../placement/spread.ts";
+import type { Listed } from "../status/cluster-status.ts";
+import { domainsOf, type FailureDomain } from "../status/fault-tolerance.ts";
+import type { SeenEntry } from "./next-step.ts";
 
 /** The cluster metadata as the reconciler needs it. */
 export interface MetadataSource {

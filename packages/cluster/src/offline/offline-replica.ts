@@ -21,12 +21,12 @@ import {
 } from "@dt/raft/internal";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
 import type { ReadOnlyView } from "@dt/raft-log-file/internal";
-import { backupParts, entriesOf, NO_SNAPSHOT } from "../backup/backup-service.ts";
 import type { BackupPart } from "../gen/backup.ts";
+import { backupParts, entriesOf, NO_SNAPSHOT } from "../groups/backup-service.ts";
+import type { DroppedFiles, SaveMethod } from "../groups/dropped-files.ts";
 import { replicaDirectory, STATE_FOLDER } from "../groups/replica-directory.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { PARTITION_KIND } from "../metadata/names.ts";
-import type { DroppedFiles, SaveMethod } from "./dropped-files.ts";
 import type { GroupPlan } from "./group-plan.ts";
 import { useKind, type OfflineOptions, type OfflineStore } from "./offline-kinds.ts";
 

@@ -1,5 +1,5 @@
+import { labelsByNode, type LabelsByNode } from "../metadata/labels.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { labelsByNode, type LabelsByNode } from "../zones/labels.ts";
 import type { ClusterStatus, GroupRow } from "./cluster-status.ts";
 import { NO_RECORD_SPARE, recordSpareOf, spareOf } from "./group-health.ts";
 
