@@ -18,10 +18,7 @@ for (const id of ["1", "2", "3"]) {
 }
 process.once("SIGINT", () => process.exit()).once("SIGTERM", () => process.exit());
 
-const seats = await connect<typeof Seats>("seats", members, {
-  waitForServer: true,
-  timeoutMs: 30_000,
-});
+const seats = await connect<typeof Seats>("seats", members, { timeoutMs: 30_000 });
 
 // A random cookie stands in for a login.
 const visitorOf = ({ headers }: Request) => parse(headers.get("cookie") ?? "")["visitor"];

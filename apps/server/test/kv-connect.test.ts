@@ -47,7 +47,10 @@ test("connect reports a rejected login or certificate, even if another node is d
 test("connect rejects bad endpoints and options", async () => {
   const [port = 0] = await freePorts(1);
   const down = `${host}:${port}`;
-  await expect(connect(down)).rejects.toMatchObject({ code: "DT_RPC_CONNECT" });
+  await expect(connect(down, { timeoutMs: 50 })).rejects.toMatchObject({
+    code: "DT_RPC_CONNECT_TIMEOUT",
+    cause: { code: "DT_RPC_CONNECT" },
+  });
   for (const endpoints of ["", host, `${host}:99999`, [], undefined as never]) {
     await expect(connect(endpoints)).rejects.toMatchObject({ code: "DT_RAFT_OPTIONS" });
   }

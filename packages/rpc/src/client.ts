@@ -6,6 +6,7 @@ import {
   connectOptions,
   type ConnectOptions,
 } from "./connection/connect-waiters.ts";
+import { waitForServer } from "./connection/wait-for-server.ts";
 import { CommandTable } from "./incoming/command-table.ts";
 import { Connection } from "./connection/connection.ts";
 import { Counters } from "./counters.ts";
@@ -147,19 +148,19 @@ export class RpcClient extends Caller {
   }
 
   /**
-   * Resolves when connected. Without `timeoutMs`, it rejects with the error of the next failed
-   * attempt. With `timeoutMs`, it waits through failed attempts and then rejects with
-   * DT_RPC_CONNECT_TIMEOUT. Either way, the client keeps reconnecting until `close`.
-   *
-   * After credentials or certificates were rejected, it rejects with that error immediately, until the next attempt.
+   * Resolves when connected. While the server is not up, it retries until `timeoutMs`, and then rejects with
+   * DT_RPC_CONNECT_TIMEOUT. Any other error, such as a rejected login or certificate, rejects at once.
+   * Either way, the client keeps reconnecting until `close`.
    */
-  connect(options: ConnectOptions = {}): Promise<void> {
-    let wanted: ConnectOptions;
-    try {
-      wanted = connectOptions(options);
-    } catch (error) {
-      return Promise.reject(error);
-    }
+  async connect(options: ConnectOptions = {}): Promise<void> {
+    await waitForServer(this.#address, [this], connectOptions(options));
+  }
+
+  /**
+   * Like `connect`, but it keeps the reconnect delay. Without `timeoutMs`, it rejects with the error of the next attempt. After
+   * credentials or certificates were rejected, it rejects with that error immediately, until the next attempt. @internal
+   */
+  awaitConnection(options: ConnectOptions = {}): Promise<void> {
     if (this.#isClosed) {
       return Promise.reject(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
     }
@@ -169,7 +170,7 @@ export class RpcClient extends Caller {
     if (this.#permanentError !== null && this.#retryTimer !== null) {
       return Promise.reject(this.#permanentError);
     }
-    const promise = this.#waiters.wait(wanted);
+    const promise = this.#waiters.wait(options);
     if (!this.#isStarted) {
       this.#isStarted = true;
       this.#attempt(true);

@@ -105,13 +105,15 @@ export type RpcFault =
       readonly mayNeedTls?: boolean;
     }
   /**
-   * No connection was established in time.
+   * No connection was established in time. The `cause` is the error of the last attempt.
    * Remedy: Check the address. The client keeps trying.
    */
   | {
       readonly code: "DT_RPC_CONNECT_TIMEOUT";
       readonly address: string;
       readonly timeoutMs: number;
+      /** The message of the last attempt's error. */
+      readonly lastError?: string;
     }
   /**
    * The server cannot listen; see `errno`. `ECANCELED` means that it was closed.
@@ -389,7 +391,7 @@ function describe(fault: RpcFault): string {
     case "DT_RPC_CONNECT":
       return `cannot connect to ${fault.address}: ${fault.errno}${fault.mayNeedTls === true ? MAY_NEED_TLS : ""}`;
     case "DT_RPC_CONNECT_TIMEOUT":
-      return `no connection to ${fault.address} within ${fault.timeoutMs} ms`;
+      return `no connection to ${fault.address} within ${fault.timeoutMs} ms${fault.lastError === undefined ? "" : `; last error: ${fault.lastError}`}`;
     case "DT_RPC_LISTEN":
       return `cannot listen on ${fault.address}: ${fault.errno}`;
     case "DT_RPC_SOCKET":

@@ -26,6 +26,7 @@ export { LoginLimit } from "./auth/login-limit.ts";
 export { forgetAbort, listenForAbort } from "./util/abort-listeners.ts";
 export { readIntoMemory } from "./socket/read-memory.ts";
 export { PING_COMMAND } from "./wire/frame.ts";
+export { isNotUp, waitForServer, type Dialer } from "./connection/wait-for-server.ts";
 export { Backoff } from "./connection/backoff.ts";
 export { MessageQueue } from "./service/message-queue.ts";
 export { MessagePump, sourceOf } from "./service/message-pump.ts";

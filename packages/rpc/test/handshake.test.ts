@@ -193,14 +193,16 @@ describe("the handshake", () => {
   test("times out on the client", async () => {
     const { address } = await rawServer();
     const client = new RpcClient({ address, handshakeTimeoutMs: 20 });
-    expect((await failureOf(client.connect())).code).toBe("DT_RPC_HANDSHAKE_TIMEOUT");
+    expect((await failureOf(client.connect({ timeoutMs: 0 }))).code).toBe(
+      "DT_RPC_HANDSHAKE_TIMEOUT",
+    );
     await client.close();
   });
 
   test("counts toward the client's connect timeout", async () => {
     const { address } = await rawServer();
     const client = new RpcClient({ address, connectTimeoutMs: 20 });
-    const error = await failureOf(client.connect());
+    const error = await failureOf(client.connect({ timeoutMs: 0 }));
     expect(error.code).toBe("DT_RPC_CONNECT_TIMEOUT");
     await client.close();
   });
@@ -250,7 +252,7 @@ describe("the handshake", () => {
     await startClient({ address });
     await startClient({ address });
     const third = new RpcClient({ address });
-    const error = await failureOf(third.connect());
+    const error = await failureOf(third.connect({ timeoutMs: 0 }));
     await third.close();
     expect(error).toMatchObject({
       code: "DT_RPC_REFUSED",
@@ -269,7 +271,7 @@ test.each<[string, (peer: RawPeer) => void]>([
   async (_name, leave) => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({ address, reconnectMinMs: 60_000, reconnectMaxMs: 60_000 });
-    const connecting = failureOf(client.connect());
+    const connecting = failureOf(client.connect({ timeoutMs: 0 }));
     await until("the attempt", () => peers.length === 1);
     await peers[0]!.frame();
     leave(peers[0]!);

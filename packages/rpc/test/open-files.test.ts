@@ -67,7 +67,9 @@ test("without /proc, the limit is read without looking up the names of sockets",
 async function rejectionAt(port: number): Promise<string> {
   for (;;) {
     const client = new RpcClient({ address: { host: "127.0.0.1", port } });
-    const error: unknown = await client.connect().catch((reason: unknown) => reason);
+    const error: unknown = await client
+      .connect({ timeoutMs: 0 })
+      .catch((reason: unknown) => reason);
     await client.close();
     if (!(error instanceof RpcError)) {
       return "connected";

@@ -178,7 +178,7 @@ describe("a pool with a host name", NEEDS_LINUX, () => {
     const pool = service.pool([A, B], { resolveEveryMs: 0 });
     await pool.connect();
     await reaches(pool, [A]);
-    expect((await failureOf(service.pool([]).connect())).fault).toMatchObject({
+    expect((await failureOf(service.pool([]).connect({ timeoutMs: 0 }))).fault).toMatchObject({
       code: "DT_RPC_CONNECT",
       errno: "ENOTFOUND",
     });

@@ -143,7 +143,7 @@ describe("a pool", () => {
     await gone.server.close();
     const pool = new RpcPool({ addresses: [gone.address] });
     onTestFinished(() => pool.close());
-    expect((await failureOf(pool.connect())).code).toBe("DT_RPC_CONNECT");
+    expect((await failureOf(pool.connect({ timeoutMs: 0 }))).code).toBe("DT_RPC_CONNECT");
     expect((await failureOf(who(pool))).code).toBe("DT_RPC_NOT_CONNECTED");
     expect(pool.oneWay(NOTE, 0, writeText, "")).toBe(false);
     expect([pool.connection, pool.isConnected]).toEqual([null, false]);

@@ -68,9 +68,9 @@ test("attempts continue until a server is available, and each failure has a code
   const probe = await startServer();
   await probe.server.close();
   const client = new RpcClient({ address: probe.address, ...QUICK });
-  const first = await failureOf(client.connect());
+  const first = await failureOf(client.connect({ timeoutMs: 0 }));
   expect(first).toMatchObject({ code: "DT_RPC_CONNECT", fault: { errno: "ECONNREFUSED" } });
-  expect((await failureOf(client.connect())).code).toBe("DT_RPC_CONNECT");
+  expect((await failureOf(client.connect({ timeoutMs: 0 }))).code).toBe("DT_RPC_CONNECT");
   const server = new RpcServer();
   server.commands.on(ECHO, echo);
   await server.listen(probe.address);
@@ -119,14 +119,15 @@ test("the reconnect delay grows if a server accepts and then closes", async () =
   expect(await reconnectDelays(0)).toEqual([1, 2, 4, 8, 16, 32]);
 });
 
-test("connect with a timeout continues through failed attempts", async () => {
+test("connect continues through failed attempts", async () => {
   const probe = await startServer();
   await probe.server.close();
   const client = new RpcClient({ address: probe.address, ...QUICK });
-  const connecting = client.connect({ timeoutMs: 60_000 });
+  const connecting = client.connect();
   await until("attempts that fail", () => client.counters.attemptsFailed > 3);
   const late = await failureOf(client.connect({ timeoutMs: 20 }));
   expect(late).toMatchObject({ code: "DT_RPC_CONNECT_TIMEOUT", cause: { code: "DT_RPC_CONNECT" } });
+  expect(late.message).toContain("ECONNREFUSED");
   const aborted = failureOf(client.connect({ timeoutMs: 60_000, signal: AbortSignal.abort() }));
   expect((await aborted).code).toBe("DT_RPC_CANCELLED");
   const server = new RpcServer();

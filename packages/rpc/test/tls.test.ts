@@ -38,7 +38,7 @@ async function rejectionOf(
   options: Omit<ClientOptions, "address" | "tls"> = {},
 ): Promise<RpcError> {
   const client = new RpcClient({ address, tls, ...options });
-  const error = await failureOf(client.connect());
+  const error = await failureOf(client.connect({ timeoutMs: 0 }));
   await client.close();
   return error;
 }
@@ -242,7 +242,7 @@ describe("TLS mismatches", () => {
   test("a plaintext client fails with a code", async () => {
     const { server, address } = await startServer({ tls: server1 });
     const client = new RpcClient({ address });
-    const error = await failureOf(client.connect());
+    const error = await failureOf(client.connect({ timeoutMs: 0 }));
     await client.close();
     expect(["DT_RPC_PROTOCOL", "DT_RPC_CONNECT"]).toContain(error.code);
     expect(error.message).toContain("may require TLS");

@@ -118,11 +118,15 @@ test("a client can wait for a server without state, which also gets a caller and
     }),
   });
   const listen = `127.0.0.1:${(await freePorts(1)).join()}`;
-  const connecting = connect(Echo, listen, { ...TIMEOUT, waitForServer: true });
-  await expect(connect(Echo, listen)).rejects.toMatchObject({ code: "DT_RPC_CONNECT" });
-  await expect(connect(Echo, listen, { waitForServer: true, timeoutMs: 300 })).rejects.toThrow(
-    "DT_RPC_CONNECT",
-  );
+  const connecting = connect(Echo, listen, TIMEOUT);
+  const down = { code: "DT_RPC_CONNECT" };
+  await expect(connect(Echo, listen, { waitForServer: false })).rejects.toMatchObject(down);
+  await expect(
+    connect(Echo, listen, { waitForServer: true, timeoutMs: 300 }),
+  ).rejects.toMatchObject({
+    code: "DT_RPC_CONNECT_TIMEOUT",
+    cause: down,
+  });
   await using _ = await serve(Echo, { listen, logger: errorLog().logger });
   await using client = await connecting;
   await expect(client.refuse(1, { caller: "user:ann" })).rejects.toMatchObject({

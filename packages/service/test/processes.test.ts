@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@dt/raft/testing/internal";
-import { needsPrograms, until } from "@dt/test-kit";
+import { needsPrograms } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect, type Method, type Service } from "../src/index.ts";
@@ -20,10 +20,10 @@ describe("a database", () => {
       const node = spawn(process.execPath, [PROGRAM, members, id, join(directory, id)]);
       onTestFinished(async () => void (node.kill("SIGKILL") && (await once(node, "exit"))));
     }
-    await using slow = await until("a connection", () =>
-      connect<Service<{ add: Method<boolean, number> }>>("slow", members, TIMEOUT).catch(
-        () => null,
-      ),
+    await using slow = await connect<Service<{ add: Method<boolean, number> }>>(
+      "slow",
+      members,
+      TIMEOUT,
     );
     expect([await slow.add(false), await slow.add(true), await slow.add(false)]).toEqual([1, 2, 3]);
   });

@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { freePorts } from "@dt/raft/testing/internal";
 import { makeScramSecret, parseScramSecret, scramAuth } from "@dt/rpc";
 import { until } from "@dt/test-kit";
 import { expect, expectTypeOf, onTestFinished, test } from "vitest";
@@ -126,7 +127,11 @@ test("a method sees the login, and the context of an interceptor", async () => {
     password: "secret",
   });
   expect(await hello.who()).toBe("scram:ann traced");
-  const wrong = connect(Hello, server.endpoint, { user: "ann", password: "wrong" });
+  const wrong = connect(Hello, `${server.endpoint},127.0.0.1:${(await freePorts(1)).join()}`, {
+    user: "ann",
+    password: "wrong",
+    timeoutMs: 600_000,
+  });
   await expect(wrong).rejects.toThrow("DT_RPC_UNAUTHENTICATED");
 });
 

@@ -72,7 +72,7 @@ async function replayFile(
   let progress: Progress | null = null;
   let done = 0;
   try {
-    await client.connect();
+    await client.connect({ timeoutMs: 0 });
     const result = await replayRecording({
       file: path,
       client,

@@ -183,6 +183,7 @@ async function call(
     ...resolveSecurity(options, terminal),
     groupId,
     timeoutMs,
+    waitForServer: false,
   }).catch((error: unknown) => adviseOnGroup(context, error));
   checkFirstGroup(name, groupId, firstGroupOf(client));
   const method = client[methodName];

@@ -43,7 +43,7 @@ export async function askSeed(
     await using client = clientOf(seed, (_host, { all }, done) =>
       process.nextTick(done, null, all === true ? [address] : address.address, address.family),
     );
-    await client.connect({ timeoutMs: SEED_MS });
+    await client.awaitConnection({ timeoutMs: SEED_MS });
     const peer = client.connection?.peer;
     found.isReached = true;
     found.hasLaterNode ||=

@@ -12,7 +12,7 @@ export const CONFIG_GROUP_ID = 1;
 /** Options of `connect`. To log in, pass `user` and `password`, or `token`, or `auth`. */
 export interface ConnectOptions
   extends LoginOptions, Pick<KvClientOptions, "session" | "joinPuts"> {
-  /** The timeout of a call in milliseconds, including retries. Default 10,000. */
+  /** The timeout of `connect` and of each call in milliseconds, including retries. Default 10,000. */
   readonly timeoutMs?: number | undefined;
   /** The client's zone. A replica in it serves watches and the reads with `replica` or `stale`. Default: none. */
   readonly zone?: string | undefined;
@@ -23,8 +23,8 @@ const RULES = { session: is.optional(is.boolean), joinPuts: is.optional(is.boole
 
 /**
  * Connects to the keys of a cluster. `endpoints` names one or more nodes, such as `"db-1:7001,db-2:7001"`. Resolves when
- * one of them has accepted the connection and the login, and rejects with an `RpcError` if none does. Afterwards, the
- * client reconnects automatically.
+ * one of them has accepted the connection and the login. While none is up, it retries until `timeoutMs`, and then rejects with
+ * DT_RPC_CONNECT_TIMEOUT. A rejected login or certificate fails at once. Afterwards, the client reconnects automatically.
  */
 export async function connect(
   endpoints: RaftClientOptions["endpoints"],

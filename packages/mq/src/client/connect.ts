@@ -8,7 +8,7 @@ import { MqConnection } from "./mq-connection.ts";
 
 /** Options of `connect`. To log in, pass `user` and `password`, or `token`, or `auth`. */
 export interface ConnectOptions extends LoginOptions, Pick<MqClientOptions, "codecs" | "tracing"> {
-  /** The timeout of a request in milliseconds, including retries. Producers have their own. Default 10,000. */
+  /** The timeout of `connect` and of each request in milliseconds, including retries. Producers have their own. Default 10,000. */
   readonly timeoutMs?: number | undefined;
   /** The client's zone. Consumers fetch from a replica in it, and otherwise from the leader. Default: none. */
   readonly zone?: string | undefined;
@@ -18,8 +18,8 @@ const DEFAULTS: ConnectOptions = { codecs: [], tracing: null, ...CONNECT_DEFAULT
 
 /**
  * Connects to a broker or a cluster. `endpoints` names one or more nodes, such as `"db-1:7001,db-2:7001"`. Resolves when
- * one of them has accepted the connection and the login, and rejects with an `RpcError` if none does. Afterwards, the
- * client reconnects automatically.
+ * one of them has accepted the connection and the login. While none is up, it retries until `timeoutMs`, and then rejects with
+ * DT_RPC_CONNECT_TIMEOUT. A rejected login or certificate fails at once. Afterwards, the client reconnects automatically.
  */
 export async function connect(
   endpoints: RaftClientOptions["endpoints"],

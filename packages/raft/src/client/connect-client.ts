@@ -1,5 +1,5 @@
 import type { OptionChecker } from "@dt/codec/internal";
-import { RpcError, type LoginOptions } from "@dt/rpc";
+import type { LoginOptions } from "@dt/rpc";
 import { linkOptionsOf } from "@dt/rpc/internal";
 import { RaftClient, type RaftClientOptions } from "./raft-client.ts";
 
@@ -37,17 +37,6 @@ export async function openWithClient<T>(
 
 /** Resolves with `owner` when one node has accepted the login of its client, and has named the other nodes. */
 export async function whenConnected<T extends { readonly raft: RaftClient }>(owner: T): Promise<T> {
-  const { raft } = owner;
-  try {
-    await Promise.any(raft.endpoints().map((endpoint) => raft.discoverFrom(endpoint)));
-    return owner;
-  } catch (error) {
-    // A rejected login or certificate explains more than a node that is down.
-    const { errors } = error as AggregateError;
-    throw errors.find((each) => !isUnreachable(each)) ?? errors[0];
-  }
-}
-
-function isUnreachable(error: unknown): boolean {
-  return error instanceof RpcError && error.code.startsWith("DT_RPC_CONNECT");
+  await owner.raft.discover();
+  return owner;
 }

@@ -6,8 +6,8 @@ import { RpcError } from "../errors.ts";
 /** Options of `connect` on a client or pool. */
 export interface ConnectOptions {
   /**
-   * Milliseconds to keep waiting through failed attempts. Infinity waits until `close`. Default: 0,
-   * which rejects on the first failure.
+   * Milliseconds to retry while no server is up. 0 rejects with the error of the next attempt, and Infinity waits until
+   * `close`. Meanwhile, the reconnect delay stays at 200 ms or `reconnectMinMs`. Default: 10,000.
    */
   readonly timeoutMs?: number;
   /** Aborting rejects with DT_RPC_CANCELLED. The client keeps reconnecting. */
@@ -33,9 +33,17 @@ export function connectOptions(options: ConnectOptions): ConnectOptions {
 }
 
 /** The longest delay of a Node timer. Node treats a longer one as 1 ms. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
-/** One call of `connect`. */
+/** `cause` is the error of the last attempt, if one has failed. */
+export function connectTimeout(address: string, timeoutMs: number, cause: unknown): RpcError {
+  const fault = { code: "DT_RPC_CONNECT_TIMEOUT", address, timeoutMs } as const;
+  return cause instanceof Error
+    ? new RpcError({ ...fault, lastError: cause.message }, { cause })
+    : new RpcError(fault);
+}
+
+/** One call of `awaitConnection`. */
 class ConnectWaiter {
   /** Whether it keeps waiting after a failed attempt. */
   readonly waitsThroughFailures: boolean;
@@ -80,7 +88,7 @@ class ConnectWaiter {
   }
 }
 
-/** The pending calls of `connect`. */
+/** The pending calls of `awaitConnection`. */
 export class ConnectWaiters {
   readonly #address: string;
   /** A set, because each waiting call adds one and tens of thousands may settle together. */
@@ -100,15 +108,8 @@ export class ConnectWaiters {
         const fault = { code: "DT_RPC_CANCELLED", wasSent: false } as const;
         this.#settle(waiter, new RpcError(fault, { cause: signal?.reason }));
       };
-      const onTimeout = (waiter: ConnectWaiter): void => {
-        const fault = {
-          code: "DT_RPC_CONNECT_TIMEOUT",
-          address: this.#address,
-          timeoutMs,
-        } as const;
-        const cause = this.#lastError;
-        this.#settle(waiter, new RpcError(fault, cause === null ? {} : { cause }));
-      };
+      const onTimeout = (waiter: ConnectWaiter): void =>
+        this.#settle(waiter, connectTimeout(this.#address, timeoutMs, this.#lastError));
       const waiter = new ConnectWaiter(options, resolve, reject, onTimeout, onAbort);
       this.#waiters.add(waiter);
       if (signal?.aborted === true) {

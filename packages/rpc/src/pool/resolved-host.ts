@@ -153,7 +153,7 @@ export class ResolvedHost {
     this.#parts.onChanged();
     client.onConnect(() => this.#update());
     // The client logs the failure and retries.
-    client.connect().catch(ignore);
+    client.awaitConnection().catch(ignore);
   }
 }
 

@@ -3,7 +3,7 @@ import { is, parseAddresses } from "@dt/codec/internal";
 import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
 import { RpcClient, type ClientDeps } from "../client.ts";
 import { drainTimeOf } from "../connection/drain-time.ts";
-import { noConnection, withoutStack, type RpcError } from "../errors.ts";
+import { noConnection, RpcError, withoutStack } from "../errors.ts";
 import { checker, MAX_COUNT, MAX_MS } from "../util/option-check.ts";
 import { describeAddress, isAddress, type ClientOptions } from "../options.ts";
 import { PoolCall, type PoolRouter } from "./pool-call.ts";
@@ -15,7 +15,8 @@ import type { CallParent } from "../outgoing/call-parent.ts";
 import type { Connection, CloseOptions } from "../api.ts";
 import type { Address } from "../handshake/peer.ts";
 import type { ClientTls } from "../tls/tls-options.ts";
-import type { ConnectOptions } from "../connection/connect-waiters.ts";
+import { connectOptions, type ConnectOptions } from "../connection/connect-waiters.ts";
+import { isNotUp, waitForServer } from "../connection/wait-for-server.ts";
 import { Caller } from "../service/caller.ts";
 
 /** Options of an `RpcPool`. The client options apply to every endpoint. */
@@ -59,7 +60,7 @@ export class RpcPool extends Caller implements PoolRouter {
   readonly #hosts: ResolvedHost[] = [];
   /** Each of these is called for every endpoint, including those that are added later. */
   readonly #subscribers = new Set<(endpoint: PoolEndpoint) => void>();
-  /** The pending calls of `connect`, which an endpoint that is added later can resolve. */
+  /** The pending calls of `awaitConnection`, which an endpoint that is added later can resolve. */
   readonly #connecting = new Set<() => void>();
   readonly #name: string;
   /** The round-robin position. */
@@ -140,18 +141,24 @@ export class RpcPool extends Caller implements PoolRouter {
     return this.#pick()?.client.connection ?? null;
   }
 
-  /**
-   * Resolves when one endpoint is connected, while the others keep connecting. Rejects with the
-   * last error once the next attempt has failed for all of them, or after `timeoutMs`.
-   */
+  /** Like `RpcClient.connect`. Resolves when one endpoint is connected, while the others keep connecting. */
   async connect(options: ConnectOptions = {}): Promise<void> {
-    let last: unknown = null;
+    await waitForServer(this.#name, [this], connectOptions(options));
+  }
+
+  /** Like `RpcClient.awaitConnection`. Rejects once it has failed for all endpoints. @internal */
+  async awaitConnection(options: ConnectOptions = {}): Promise<void> {
+    let last = null as RpcError | null;
     const tried = new Set<PoolEndpoint>();
     const attempt = (endpoint: PoolEndpoint): Promise<void> => {
       tried.add(endpoint);
-      return endpoint.client.connect(options).catch((error: unknown) => {
+      return endpoint.client.awaitConnection(options).catch((error: unknown) => {
         // The error of an endpoint that has left DNS says nothing about the pool.
-        last = endpoint.client.isClosed && !this.#isClosed ? last : error;
+        const hasLeft = endpoint.client.isClosed && !this.#isClosed;
+        last =
+          hasLeft || (last !== null && !isNotUp(last) && isNotUp(error))
+            ? last
+            : (error as RpcError);
         throw error;
       });
     };
@@ -159,16 +166,21 @@ export class RpcPool extends Caller implements PoolRouter {
     this.#connecting.add(added.resolve);
     const attempts = Promise.any(this.#all.map(attempt)).catch(() => {
       // The other addresses of a name get their endpoints after the first attempt.
-      const untried = options?.timeoutMs ? [] : this.#all.filter((each) => !tried.has(each));
+      const untried = options.timeoutMs ? [] : this.#all.filter((each) => !tried.has(each));
       return Promise.any(untried.map(attempt));
     });
     try {
       await Promise.race([attempts, added.promise]);
     } catch {
-      throw last;
+      throw last ?? new RpcError(noConnection(this.#isClosed, this.#name));
     } finally {
       this.#connecting.delete(added.resolve);
     }
+  }
+
+  /** See `RpcClient.retryWithin`. @internal */
+  retryWithin(maxMs: number): void {
+    this.#all.forEach(({ client }) => client.retryWithin(maxMs));
   }
 
   /** See `RpcClient.retryNow`. @internal */

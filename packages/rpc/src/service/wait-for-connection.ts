@@ -16,13 +16,13 @@ const MAX_SUCCESSORS = 3;
 
 /** A client or a pool, as opposed to a single connection. */
 interface Connecting {
-  connect(options: ConnectOptions): Promise<void>;
+  awaitConnection(options: ConnectOptions): Promise<void>;
   retryNow?(): void;
 }
 
 /** Whether a call must wait for a connection. */
 export function hasToWait(channel: Channel, isWanted: boolean): channel is Channel & Connecting {
-  return isWanted && "connect" in channel && !isConnected(channel);
+  return isWanted && "awaitConnection" in channel && !isConnected(channel);
 }
 
 /** Avoids reading `connection` if possible, because that advances a pool's round-robin position. */
@@ -56,7 +56,7 @@ export async function waitForConnection<O extends MethodCallOptions>(
       return { ...options, timeoutMs: limitMs === 0 ? 0 : leftMs };
     }
     try {
-      await channel.connect({ timeoutMs: leftMs, signal: AbortSignal.any(given) });
+      await channel.awaitConnection({ timeoutMs: leftMs, signal: AbortSignal.any(given) });
     } catch (cause) {
       throw cause instanceof RpcError ? asOfCall(cause, timeoutMs) : cause;
     }
@@ -93,7 +93,7 @@ export async function waitForSuccessor(
   if (hasToWait(channel, true)) {
     channel.retryNow?.();
     // The client logs a failed attempt.
-    await channel.connect({ signal: waiting.signal }).catch(ignore);
+    await channel.awaitConnection({ signal: waiting.signal }).catch(ignore);
   }
   clearTimeout(timer);
   signals.forget();

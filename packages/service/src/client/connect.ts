@@ -47,7 +47,8 @@ const RULES = {
 
 /**
  * Connects to a service. `endpoints` names one or more of its servers, such as `"a:7301,b:7301"`. Resolves when the service
- * responds. Afterwards, the client reconnects automatically.
+ * responds. While no server is up, it retries until `timeoutMs`, and then rejects with DT_RPC_CONNECT_TIMEOUT. Afterwards,
+ * the client reconnects automatically.
  *
  * A client needs none of the service's code: use `import type`, and call `connect<typeof Seats>("seats", endpoints)`.
  */
@@ -64,7 +65,7 @@ export async function connect<S extends Service>(
   };
   const resolved = checker.resolve<ConnectOptions>(
     options,
-    { ...CONNECT_DEFAULTS, timeoutMs: 10_000, groupId, waitForServer: false, metadata: undefined },
+    { ...CONNECT_DEFAULTS, timeoutMs: 10_000, groupId, waitForServer: true, metadata: undefined },
     RULES,
   );
   checker.check({ service: name, endpoints }, { service: RULES.service, endpoints: is.string });

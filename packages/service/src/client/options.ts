@@ -4,7 +4,7 @@ import type { LoginOptions, Metadata } from "@dt/rpc";
 export interface ConnectOptions extends LoginOptions {
   /** The timeout of `connect` and of each call in milliseconds, including retries. Default 10,000. */
   readonly timeoutMs?: number | undefined;
-  /** Retries until `timeoutMs` while no server accepts a connection. A rejected login or certificate still fails immediately. Default false. */
+  /** With false, `connect` fails at once if no server is up. A rejected login or certificate always fails at once. Default true. */
   readonly waitForServer?: boolean | undefined;
   /** The client's zone. A replica in it serves the reads with `replica` or `stale`. Default: none. */
   readonly zone?: string | undefined;

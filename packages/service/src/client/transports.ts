@@ -4,13 +4,12 @@ import { RaftClient } from "@dt/raft";
 import {
   type ByteWriter,
   createClient,
-  type PoolOptions,
   type Responses,
   RpcError,
   RpcPool,
   type Metadata,
 } from "@dt/rpc";
-import { MethodIdentity, linkOptionsOf, mergeMetadata } from "@dt/rpc/internal";
+import { MethodIdentity, linkOptionsOf, mergeMetadata, waitForServer } from "@dt/rpc/internal";
 import {
   DESCRIBE,
   describeCommand,
@@ -27,15 +26,6 @@ import type { CallOptions, ConnectOptions, WatchOptions } from "./options.ts";
 import { REPORT_MS } from "../watchdog/protocol.ts";
 
 const RETRY_MS = 50;
-const CONNECT_RETRY_MS = 200;
-/** A proxy in front of a server that is starting accepts the connection, and then closes or ignores it. */
-const NOT_STARTED: ReadonlySet<string> = new Set([
-  "DT_RPC_CONNECT",
-  "DT_RPC_CONNECT_TIMEOUT",
-  "DT_RPC_CONNECTION_LOST",
-  "DT_RPC_HANDSHAKE_TIMEOUT",
-  "DT_RPC_SOCKET",
-]);
 
 /** Sends the requests of a client: to the groups of a replicated service, or to a pool of servers without state. */
 export interface Transport {
@@ -66,10 +56,14 @@ export async function openTransport(
 ): Promise<Transport> {
   const { timeoutMs = 0, zone, groupId = FIRST_GROUP } = options;
   const rpc = linkOptionsOf(options, checker);
-  const pool = await openPool(
-    { ...rpc, addresses: endpoints },
-    options.waitForServer === true ? timeoutMs : 0,
-  );
+  const pool = new RpcPool({ ...rpc, addresses: endpoints });
+  try {
+    const waitMs = options.waitForServer === false ? 0 : timeoutMs;
+    await waitForServer(endpoints, [pool], { timeoutMs: waitMs, finishesFirst: true });
+  } catch (error) {
+    await pool.close();
+    throw error;
+  }
   if (pool.connection?.peer.clusterId === "") {
     return withMetadata(poolTransport(service, pool, timeoutMs), options.metadata);
   }
@@ -93,21 +87,6 @@ function withMetadata(transport: Transport, defaults: Metadata | undefined): Tra
     }),
     close: () => transport.close(),
   };
-}
-
-async function openPool(options: PoolOptions, waitMs: number): Promise<RpcPool> {
-  for (const endMs = performance.now() + waitMs; ; await sleep(CONNECT_RETRY_MS)) {
-    const pool = new RpcPool(options);
-    try {
-      await pool.connect();
-      return pool;
-    } catch (error) {
-      await pool.close();
-      if (!NOT_STARTED.has(errorCodeOf(error)) || performance.now() >= endMs) {
-        throw error;
-      }
-    }
-  }
 }
 
 /** Whether the server has no handler for the method. */

@@ -38,7 +38,7 @@ export class PeerReports {
     const encode = (writer: ByteWriter): void => writer.utf8(this.#newest);
     const results = await Promise.allSettled(
       this.#clients.map(async (client) => {
-        await client.connect({ signal: AbortSignal.timeout(TIMEOUT_MS) });
+        await client.awaitConnection({ signal: AbortSignal.timeout(TIMEOUT_MS) });
         await client.call(InspectCommand.slowCall, this.#groupId, TIMEOUT_MS, encode, null, ignore);
       }),
     );

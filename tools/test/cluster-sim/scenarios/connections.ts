@@ -26,7 +26,7 @@ function clientOf({ host, port }: ScriptedNode): RpcClient {
 
 async function connectOnce(node: ScriptedNode): Promise<void> {
   await using client = clientOf(node);
-  await client.connect({ signal: AbortSignal.timeout(1000) });
+  await client.connect({ timeoutMs: 0, signal: AbortSignal.timeout(1000) });
 }
 
 /** TLS is not simulated. A round trip of 400 ms gives the login as much time as both take at 300 ms. */
@@ -119,7 +119,7 @@ export const SCENARIOS: Scenarios = {
     async (cluster) => {
       for (const node of cluster.nodes.slice(0, 2)) {
         node.machine.lookup = DEAD;
-        void assert.rejects(clientOf(node).connect());
+        void assert.rejects(clientOf(node).connect({ timeoutMs: 0 }));
       }
       // The first lookups do not take turns.
       await sleep(DEAD.delayMs);
@@ -141,7 +141,7 @@ export const SCENARIOS: Scenarios = {
       await using client = clientOf(node);
       const reconnect = async (): Promise<void> => {
         await client.closeConnections({ drainMs: 0 });
-        await client.connect({ signal: AbortSignal.timeout(1000) });
+        await client.connect({ timeoutMs: 0, signal: AbortSignal.timeout(1000) });
       };
       await reconnect();
       for (const delayMs of [0, DEAD.delayMs]) {

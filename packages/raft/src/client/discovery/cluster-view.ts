@@ -110,7 +110,7 @@ export class ClusterView {
       throw new RaftError({ code: "DT_RAFT_CLIENT_CLOSED" });
     }
     const { client } = this.#links.to(endpoint);
-    await client.connect();
+    await client.awaitConnection();
     const reply = await askStatus(client, groupIds, timeoutMs);
     this.note(reply);
     return reply;

@@ -42,6 +42,12 @@ export class KnownCluster {
   }
 }
 
+/** Whether the client has rejected a node that waits for the other members of a new cluster. */
+export function isNotFounded(error: unknown): boolean {
+  const fault = error instanceof RpcError ? error.fault : null;
+  return fault?.code === "DT_RPC_REJECTED" && fault.reason === NOT_FOUNDED;
+}
+
 /** Connects to a node. The members of a new cluster start at different times, so this waits up to `timeoutMs` for their founding. */
 export async function connectOnceFounded(
   client: RpcClient,
@@ -50,12 +56,10 @@ export async function connectOnceFounded(
 ): Promise<void> {
   for (const endMs = performance.now() + timeoutMs; ;) {
     try {
-      await client.connect(signal === undefined ? {} : { signal });
+      await client.awaitConnection(signal === undefined ? {} : { signal });
       return;
     } catch (error) {
-      const fault = error instanceof RpcError ? error.fault : null;
-      const isWaiting = fault?.code === "DT_RPC_REJECTED" && fault.reason === NOT_FOUNDED;
-      if (!isWaiting || performance.now() >= endMs) {
+      if (!isNotFounded(error) || performance.now() >= endMs) {
         throw error;
       }
     }

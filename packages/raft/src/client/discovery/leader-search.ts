@@ -256,7 +256,7 @@ export class LeaderSearch {
 
   /** Queries one node about the group. Rejects if the node is unreachable. */
   async #ask(link: Link, groupId: number): Promise<NodeResponse> {
-    await link.client.connect();
+    await link.client.awaitConnection();
     const reply = await this.#asks.ask(link, groupId);
     const group = reply.groups.find((each) => each.groupId === groupId);
     const hasGroup =

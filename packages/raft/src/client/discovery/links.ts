@@ -204,7 +204,7 @@ export class Links {
     const { client } = probe;
     this.#leaving.add(probe);
     const result = await client
-      .connect()
+      .awaitConnection()
       .then(() => ask(client))
       .catch(() => undefined);
     void client.close().then(() => this.#leaving.delete(probe));

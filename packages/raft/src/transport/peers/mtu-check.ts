@@ -62,7 +62,7 @@ export class MtuCheck {
     let nextMs = EVERY_MS;
     try {
       const client = (this.#client = dial());
-      await client.connect();
+      await client.awaitConnection();
       if (client.connection !== null) {
         await pingWith(client.connection, Infinity);
         this.#failures = 0;
