@@ -67,9 +67,7 @@ export const PACKERS: readonly (readonly [string, number, Pack])[] = [
   ["gzip", 1, (records) => zlib.gzipSync(records, { level: 1 })],
   ["Snappy", 2, packSnappy],
   ["LZ4", 3, packLz4],
-  ...("zstdCompressSync" in zlib
-    ? [["zstd", 4, (records: Buffer) => zlib.zstdCompressSync(records)] as const]
-    : []),
+  ["zstd", 4, (records) => zlib.zstdCompressSync(records)],
 ];
 
 /** Replaces the records of an uncompressed batch with the result of `pack`, and labels them with a codec. */

@@ -63,7 +63,7 @@ export interface ConnectionOptions {
    * Larger bodies are compressed if the peer has also enabled compression. Bodies over 256 KiB are never
    * compressed. 0 disables compression in both directions. At most 1 GiB. Default: 0.
    *
-   * The peers use zstd if both Node versions support it (22.15, 23.8 and later), and otherwise gzip, at the
+   * The peers use zstd if both offer it, and otherwise gzip, at the
    * fastest level. Limits apply to the uncompressed size, and a body is never expanded beyond its declared
    * length.
    *

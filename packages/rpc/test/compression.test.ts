@@ -1,8 +1,7 @@
 import * as zlib from "node:zlib";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { needs, until } from "@dt/test-kit";
+import { until } from "@dt/test-kit";
 import { describe, expect, test } from "vitest";
-import { HAS_ZSTD } from "../src/compression/algorithm.ts";
 import { RpcMetrics, Status, type Connection, type RequestContext } from "../src/index.ts";
 import { ECHO, NOTE, readText, writeBytes, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
@@ -120,32 +119,28 @@ describe("compression", () => {
     }
   });
 
-  test(
-    "uses zstd if both sides support it, and gzip otherwise",
-    needs("a Node with zstd", HAS_ZSTD),
-    async () => {
-      const { address, peers } = await rawServer();
-      for (const [capabilities, algorithm] of [
-        [["compression:gzip", "compression:zstd"], "02"],
-        [["compression:gzip"], "01"],
-      ] as const) {
-        const connected = startClient({ address, ...ON });
-        const peer = await rawAccept(peers, RAW_LIMITS, { ...RAW_IDENTITY, capabilities });
-        const client = await connected;
-        const call = failureOf(client.call(ECHO, 0, 0, writeText, LONG, readText));
-        const frame = await peer.frame();
-        expect([frame.slice(8, 12), frame.slice(32, 42)]).toEqual([
-          "1104",
-          `${algorithm}${hex(LONG.length, 8)}`,
-        ]);
-        if (algorithm === "01") {
-          expect(gunzipSync(Buffer.from(frame.slice(42), "hex")).toString()).toBe(LONG);
-        }
-        await client.close();
-        await call;
+  test("uses zstd if both sides support it, and gzip otherwise", async () => {
+    const { address, peers } = await rawServer();
+    for (const [capabilities, algorithm] of [
+      [["compression:gzip", "compression:zstd"], "02"],
+      [["compression:gzip"], "01"],
+    ] as const) {
+      const connected = startClient({ address, ...ON });
+      const peer = await rawAccept(peers, RAW_LIMITS, { ...RAW_IDENTITY, capabilities });
+      const client = await connected;
+      const call = failureOf(client.call(ECHO, 0, 0, writeText, LONG, readText));
+      const frame = await peer.frame();
+      expect([frame.slice(8, 12), frame.slice(32, 42)]).toEqual([
+        "1104",
+        `${algorithm}${hex(LONG.length, 8)}`,
+      ]);
+      if (algorithm === "01") {
+        expect(gunzipSync(Buffer.from(frame.slice(42), "hex")).toString()).toBe(LONG);
       }
-    },
-  );
+      await client.close();
+      await call;
+    }
+  });
 });
 
 describe("a compressed body from a peer", () => {
@@ -244,17 +239,8 @@ describe("a compressed body from a peer", () => {
     ],
   ];
 
-  if (HAS_ZSTD) {
-    const zstdBomb = zlib.zstdCompressSync(Buffer.alloc(64 * 1024 * 1024));
-    rejections.push([
-      "a bomb of zstd",
-      2000,
-      zstdBomb,
-      2,
-      "DT_RPC_BAD_COMPRESSION",
-      Status.invalid,
-    ]);
-  }
+  const zstdBomb = zlib.zstdCompressSync(Buffer.alloc(64 * 1024 * 1024));
+  rejections.push(["a bomb of zstd", 2000, zstdBomb, 2, "DT_RPC_BAD_COMPRESSION", Status.invalid]);
 
   test.each(rejections)("%s is rejected, and the connection stays open", async (...rejection) => {
     const [, byteCount, compressed, algorithm, code, status] = rejection;

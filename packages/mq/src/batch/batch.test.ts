@@ -119,22 +119,24 @@ describe("a batch", () => {
     ]);
   });
 
-  // Older versions of Node have no zstd.
-  it.each(
-    "zstdCompressSync" in process.getBuiltinModule("node:zlib") ? ["gzip", "zstd"] : ["gzip"],
-  )("is compressed with %s compatibly with other clients, if that makes it smaller", (name) => {
-    const records = Array.from({ length: 100 }, () => ({ value: "again and again" }));
-    const batch = batchOf(records, name);
-    const plain = batchOf(records);
-    expect(batch.length).toBeLessThan(plain.length / 3);
-    expect(checkBatch(batch, 0, batch.length)).toBeNull();
-    const id = batch.readUInt16BE(BatchField.attributes);
-    const records2 = plain.subarray(BATCH_HEADER_BYTES);
-    expect(new BatchCodecs().decompress(id, batch.subarray(BATCH_HEADER_BYTES))).toEqual(records2);
-    const packed = name === "gzip" ? gzipSync(records2) : zstdCompressSync(records2);
-    expect(new BatchCodecs().decompress(id, packed)).toEqual(records2);
-    expect(batchOf([{ value: "x" }], name)).toEqual(batchOf([{ value: "x" }]));
-  });
+  it.each(["gzip", "zstd"])(
+    "is compressed with %s compatibly with other clients, if that makes it smaller",
+    (name) => {
+      const records = Array.from({ length: 100 }, () => ({ value: "again and again" }));
+      const batch = batchOf(records, name);
+      const plain = batchOf(records);
+      expect(batch.length).toBeLessThan(plain.length / 3);
+      expect(checkBatch(batch, 0, batch.length)).toBeNull();
+      const id = batch.readUInt16BE(BatchField.attributes);
+      const records2 = plain.subarray(BATCH_HEADER_BYTES);
+      expect(new BatchCodecs().decompress(id, batch.subarray(BATCH_HEADER_BYTES))).toEqual(
+        records2,
+      );
+      const packed = name === "gzip" ? gzipSync(records2) : zstdCompressSync(records2);
+      expect(new BatchCodecs().decompress(id, packed)).toEqual(records2);
+      expect(batchOf([{ value: "x" }], name)).toEqual(batchOf([{ value: "x" }]));
+    },
+  );
 });
 
 describe("batch validation", () => {

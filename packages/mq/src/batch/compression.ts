@@ -34,9 +34,7 @@ const ZSTD: BatchCodec = {
     zlib.zstdDecompressSync(records, { maxOutputLength: maxBytes }),
 };
 
-/** Node.js supports zstd since 22.15 and 23.8. */
-const BUILT_IN: readonly BatchCodec[] =
-  typeof zlib.zstdCompressSync === "function" ? [GZIP, ZSTD] : [GZIP];
+const BUILT_IN: readonly BatchCodec[] = [GZIP, ZSTD];
 
 /** Codecs that Kafka clients write. They are supported for decompression only. */
 const ONLY_READ: ReadonlyMap<number, BatchCodec["decompress"]> = new Map([
@@ -82,7 +80,7 @@ export class BatchCodecs {
   }
 }
 
-/** Undefined if this version of Node.js lacks the codec. */
+/** Undefined for an unknown id. */
 export function builtInDecompress(id: number): BatchCodec["decompress"] | undefined {
   const codec = BUILT_IN.find((each) => each.id === id);
   return codec?.decompress.bind(codec) ?? ONLY_READ.get(id);

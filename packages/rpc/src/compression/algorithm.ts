@@ -5,17 +5,12 @@ import { Capability } from "../wire/capabilities.ts";
 export const Algorithm = { gzip: 1, zstd: 2 } as const;
 export type Algorithm = (typeof Algorithm)[keyof typeof Algorithm];
 
-/** Node has zstd since 22.15 and 23.8. */
-export const HAS_ZSTD: boolean = typeof zlib.zstdCompressSync === "function";
-
 /** The algorithms that this process can decompress, best first. */
-export const COMPRESSION_CAPABILITIES: readonly string[] = HAS_ZSTD
-  ? [Capability.zstd, Capability.gzip]
-  : [Capability.gzip];
+export const COMPRESSION_CAPABILITIES: readonly string[] = [Capability.zstd, Capability.gzip];
 
 /** The best algorithm that both sides support, or null. */
 export function agreedAlgorithm(peerCapabilities: readonly string[]): Algorithm | null {
-  if (HAS_ZSTD && peerCapabilities.includes(Capability.zstd)) {
+  if (peerCapabilities.includes(Capability.zstd)) {
     return Algorithm.zstd;
   }
   return peerCapabilities.includes(Capability.gzip) ? Algorithm.gzip : null;

@@ -1,11 +1,10 @@
 import * as zlib from "node:zlib";
-import { needs } from "@dt/test-kit";
-import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { Algorithm, HAS_ZSTD } from "./algorithm.ts";
+import { Algorithm } from "./algorithm.ts";
 import { COMPRESSED_HEADER_BYTES, Compressor, expand } from "./compressed-body.ts";
+import * as fc from "fast-check";
 
-const ALGORITHMS = HAS_ZSTD ? Object.values(Algorithm) : [Algorithm.gzip];
+const ALGORITHMS = Object.values(Algorithm);
 const MIB = 1024 * 1024;
 
 function compressedBody(algorithm: Algorithm, byteCount: number, compressed: Buffer): Buffer {
@@ -62,12 +61,8 @@ describe.each(ALGORITHMS)("algorithm %d", (algorithm) => {
   });
 });
 
-test(
-  "reads zstd with an 8 MiB window, which other encoders use",
-  needs("a Node with zstd", HAS_ZSTD),
-  () => {
-    const compressed = Buffer.from("28b52ffd00684d00001061610100b3f30116", "hex");
-    const body = compressedBody(Algorithm.zstd, 3000, compressed);
-    expect(expand(body, 0, body.length, MIB)).toEqual(Buffer.alloc(3000, "a"));
-  },
-);
+test("reads zstd with an 8 MiB window, which other encoders use", () => {
+  const compressed = Buffer.from("28b52ffd00684d00001061610100b3f30116", "hex");
+  const body = compressedBody(Algorithm.zstd, 3000, compressed);
+  expect(expand(body, 0, body.length, MIB)).toEqual(Buffer.alloc(3000, "a"));
+});

@@ -1,7 +1,7 @@
 import { FLAGS_AT, FLAG_COMPRESSED, writeUint32 } from "../wire/frame.ts";
-import { Status } from "../wire/status.ts";
-import { Algorithm, HAS_ZSTD, compress, decompress } from "./algorithm.ts";
 import type { RequestRejectionCode } from "../wire/response-code.ts";
+import { Status } from "../wire/status.ts";
+import { Algorithm, compress, decompress } from "./algorithm.ts";
 
 /**
  * The largest uncompressed size of a compressed body. Compression is synchronous, and this size
@@ -82,7 +82,7 @@ export function expand(
     return bad("the compressed body is too short", null);
   }
   const algorithm = buf[start];
-  if (algorithm !== Algorithm.gzip && (algorithm !== Algorithm.zstd || !HAS_ZSTD)) {
+  if (algorithm !== Algorithm.gzip && algorithm !== Algorithm.zstd) {
     return bad(`compression algorithm ${String(algorithm)} was not negotiated`, null);
   }
   const byteCount = buf.readUInt32BE(start + 1);

@@ -17,8 +17,7 @@ export interface ProducerOptions {
   /**
    * `gzip`, `zstd` or the name of a codec passed to the client. Default `none`.
    *
-   * The leader decompresses and checks each batch before it stores it. A broker on Node.js before 22.15
-   * stores zstd batches without this check.
+   * The leader decompresses and checks each batch before it stores it.
    *
    * A batch with a delayed job stays uncompressed, unless it is a single message larger than `batchBytes`.
    */

@@ -1,5 +1,4 @@
 import { crc32c } from "@dt/codec/internal";
-import { builtInDecompress } from "../../batch/compression.ts";
 import { readDueMs } from "../../batch/job-headers.ts";
 import {
   BATCH_HEADER_BYTES,
@@ -18,8 +17,6 @@ import { walkRecords } from "../../batch/walk-records.ts";
 import type { RejectionCode } from "../../rejection.ts";
 import { scanRecords } from "../unpack.ts";
 
-const ZSTD_ID = 4;
-
 /**
  * Validates the records of a compressed batch that has passed `checkBatch`. Resolves with a rejection code, or with the latest
  * due time of its delayed jobs, 0 for none. Corrects the batch's max timestamp in place, because seeking by time relies on it.
@@ -29,10 +26,6 @@ export async function checkPacked(
   needsKeys: boolean = false,
   nowMs: number = Date.now(),
 ): Promise<RejectionCode | number> {
-  if (codecOf(batch, 0) === ZSTD_ID && builtInDecompress(ZSTD_ID) === undefined) {
-    // Node.js before 22.15 has no zstd. The producers and consumers of such a broker may still have it.
-    return needsKeys ? "DT_MQ_BATCH_NOT_SUPPORTED" : 0;
-  }
   let maxDelta = -Infinity;
   let dueMs = 0;
   let lacksKey = false;
