@@ -174,6 +174,9 @@ catalogs:
     strip-json-comments:
       specifier: 5.1.0
       version: 5.1.0
+    tar:
+      specifier: 8.2.9
+      version: 8.2.9
     ts-proto:
       specifier: 2.23.11
       version: 2.23.11
@@ -290,6 +293,9 @@ importers:
       rolldown:
         specifier: 'catalog:'
         version: 1.6.0
+      tar:
+        specifier: 'catalog:'
+        version: 8.2.9
       ts-proto:
         specifier: 'catalog:'
         version: 2.23.11
@@ -3392,6 +3398,10 @@ packages:
   style-mod@4.1.5:
     resolution: {integrity: sha512-WQ2llCZa9sZSkJA+aOwpg5DkfbAXFKGh//t3MRTBeruFiSBC+GXUmbBzrw3bXyboCWAbtCW9InDfBsXrRD/rAg==}
 
+  tar@8.2.9:
+    resolution: {integrity: sha512-TGeUQZdCscnYxw7ACpYRCI/XwMUpw/WfMRW5gwlMCLGF8FzPSE7PT6nlzerqnAkCuzk30vYJbqIO/BnBMXhXwQ==}
+    engines: {node: '>=22'}
+
   tdigest@0.1.3:
     resolution: {integrity: sha512-zbRt+lT+/H4fRItHshczHErVCQnitJk8MfMT24MqFJf3YL7SJJPqGIGeuOdvxXxM/AHFzKBl7WoyaYwqO9s3Kw==}
 
@@ -5474,6 +5484,8 @@ snapshots:
   strip-json-comments@5.1.0: {}
 
   style-mod@4.1.5: {}
+
+  tar@8.2.9: {}
 
   tdigest@0.1.3:
     dependencies:

@@ -75,6 +75,7 @@ catalog:
   smol-toml: 1.9.1
   string-width: 9.0.0
   strip-json-comments: 5.1.0
+  tar: 8.2.9
   ts-proto: 2.23.11
   turbo: 2.11.20
   typedoc: 0.28.20

@@ -24,7 +24,7 @@ if (names.length === 0 || names.some((name) => !LIBRARIES.includes(name))) {
  */
 async function vendor(output) {
   mkdirSync(output, { recursive: true });
-  const libraryOf = (file) => /^dt-(.+)-\d+\.\d+\.\d+\.tgz$/u.exec(file)?.[1];
+  const libraryOf = (file) => /^dt-([a-z-]+)-\d.*\.tgz$/u.exec(file)?.[1];
   const old = readdirSync(output).filter((file) => LIBRARIES.includes(libraryOf(file)));
   const scratch = mkdtempSync(join(tmpdir(), "dt-vendor-"));
   try {

@@ -1,5 +1,5 @@
-import { execFileSync } from "node:child_process";
 import { basename, dirname } from "node:path";
+import { createSync, extractSync } from "tar";
 
 /**
  * Archives a staged directory. Root extracts owners and modes as they are, so neither may come from the builder.
@@ -7,7 +7,25 @@ import { basename, dirname } from "node:path";
  * @param {string} file
  */
 export function archive(directory, file) {
-  const options = { cwd: dirname(directory), env: { ...process.env, COPYFILE_DISABLE: "1" } };
-  execFileSync("chmod", ["-R", "a+rX,go-w", directory]);
-  execFileSync("tar", ["--owner=0", "--group=0", "-czf", file, basename(directory)], options);
+  createSync(
+    {
+      file,
+      cwd: dirname(directory),
+      gzip: true,
+      portable: true,
+      strict: true,
+      onWriteEntry: (entry) => {
+        entry.mode = (entry.mode & 0o100) === 0 ? 0o644 : 0o755;
+      },
+    },
+    [basename(directory)],
+  );
+}
+
+/**
+ * @param {string} file
+ * @param {string} directory It must exist.
+ */
+export function unarchive(file, directory) {
+  extractSync({ file, cwd: directory, strict: true });
 }

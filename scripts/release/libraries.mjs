@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { bundleLibrary } from "../bundle/libraries.mjs";
 import { readManifest, root } from "../workspaces.mjs";
-import { archive } from "./archive.mjs";
+import { archive, unarchive } from "./archive.mjs";
 import { stageLibraryManual } from "./manual.mjs";
 
 const SCOPE = "@dt/";
@@ -42,7 +42,7 @@ export async function packLibrary(name, output, scratch, isVendored = false) {
   const packed = join(scratch, `${name}.tgz`);
   fs.mkdirSync(dirname(staged));
   execFileSync("pnpm", ["pack", "--out", packed], { cwd: join(root, "packages", name) });
-  execFileSync("tar", ["-xzf", packed, "-C", dirname(staged)]);
+  unarchive(packed, dirname(staged));
   stageLibraryManual(staged, name);
 
   const manifest = readManifest(staged);

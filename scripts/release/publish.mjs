@@ -1,12 +1,12 @@
 // Publishes the npm tarballs of `npm run release` under the owner's names. It builds nothing, and can be repeated.
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { readManifest, root } from "../workspaces.mjs";
-import { archive } from "./archive.mjs";
+import { archive, unarchive } from "./archive.mjs";
 import { LIBRARIES, withDependencies } from "./libraries.mjs";
 import { rename } from "./rename.mjs";
 
@@ -20,14 +20,16 @@ try {
   const missing = verifiedTarballs(options.from)
     .map((tarball) => unpack(tarball))
     .map((directory) => ({ directory, manifest: rename(directory, options) }))
-    .map(({ directory, manifest }) => ({ directory, id: `${manifest.name}@${manifest.version}` }))
+    .map(({ directory, manifest: { name, version } }) => ({
+      directory,
+      version,
+      id: `${name}@${version}`,
+    }))
     .filter(({ directory, id }) => !isPublished(directory, id, options.registry));
-  for (const { directory, id } of missing) {
-    console.log(`${options["dry-run"] ? "would publish" : "publishing"} ${id}`);
+  for (const each of missing) {
+    console.log(`${options["dry-run"] ? "would publish" : "publishing"} ${each.id}`);
     if (!options["dry-run"]) {
-      archive(directory, `${directory}.tgz`);
-      const flags = ["--access=public", "--loglevel=warn", ...registryFlags(id, options.registry)];
-      execFileSync("npm", ["publish", `${directory}.tgz`, ...flags], { stdio: "inherit" });
+      publish(each, options.registry);
     }
   }
 } catch (error) {
@@ -78,8 +80,32 @@ function verifiedTarballs(directory) {
 
 function unpack(tarball) {
   const directory = mkdtempSync(join(scratch, "unpacked-"));
-  execFileSync("tar", ["-xzf", tarball, "-C", directory]);
+  unarchive(tarball, directory);
   return join(directory, "package");
+}
+
+/** A prerelease gets the tag `next`. Any other version gets npm's default, `latest`, which npm refuses to move to a lower version. */
+function publish({ directory, version, id }, registry) {
+  const tarball = `${directory}.tgz`;
+  archive(directory, tarball);
+  const tag = /^[\d.]+-/u.test(version) ? ["--tag=next"] : [];
+  const flags = ["--access=public", "--loglevel=warn", "--color=false", ...tag];
+  // npm asks for a one-time password only if its input and output are a terminal.
+  const { status, error, stderr } = spawnSync(
+    "npm",
+    ["publish", tarball, ...flags, ...registryFlags(id, registry)],
+    { stdio: ["inherit", "inherit", "pipe"], encoding: "utf8" },
+  );
+  if (status === 0) {
+    process.stderr.write(stderr);
+  } else if (!/^npm error code E409$/mu.test(stderr)) {
+    throw new Error(`cannot publish ${id}: ${String(error ?? stderr)}`);
+  } else if (!isPublished(directory, id, registry)) {
+    // A registry can list a version minutes after it has accepted it.
+    console.log(
+      `${id} is already published, but not listed yet; repeat the command later to compare its files`,
+    );
+  }
 }
 
 /** Throws if the registry has other code under this version. The manual of an unchanged library may differ. */

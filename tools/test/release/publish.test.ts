@@ -1,7 +1,11 @@
 // Publishes to a Verdaccio on loopback that has no uplink. DT_RELEASE_DIR selects the tarballs; by default, the test packs its own.
 import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
 import * as fs from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
+import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { freePorts } from "@dt/raft/testing/internal";
 import { needs, TIMEOUT_MS, until } from "@dt/test-kit";
@@ -31,6 +35,51 @@ test.each([
   ["--scope a", /--scope must/u],
 ])("publishing rejects the arguments '%s'", async (flags, problem) => {
   await expect(sh(scratchDirectory(), `${PUBLISH} --from . ${flags}`)).rejects.toThrow(problem);
+});
+
+describe("a registry that lists no version yet", () => {
+  /** Publishes packages without code. The registry responds to each upload with `status`. */
+  async function publish(version: string, status: number) {
+    const tags: string[] = [];
+    await using server = createServer((request, response) => {
+      void text(request).then((body) => {
+        const isUpload = request.method === "PUT";
+        tags.push(...(isUpload ? Object.keys(JSON.parse(body)["dist-tags"] as object) : []));
+        response.writeHead(isUpload ? status : 404).end("{}");
+      });
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const registry = `//127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    const home = scratchDirectory();
+    fs.writeFileSync(join(home, ".npmrc"), `${registry}:_authToken=a\nupdate-notifier=false`);
+    fs.mkdirSync(join(home, "package"));
+    for (const file of fs.globSync("{.,packages/*}/package.json", { cwd: root })) {
+      const own = JSON.parse(read(root, file)) as { name: string; version: string };
+      fs.writeFileSync(
+        join(home, "package/package.json"),
+        JSON.stringify({ name: own.name, version }),
+      );
+      await sh(home, `tar -czf ${own.name.replace("@dt/", "dt-")}-${own.version}.tgz package`);
+    }
+    const flags = `--name ${NAME} --repository ${REPOSITORY} --registry http:${registry} --from .`;
+    const env = { PATH: userEnv["PATH"], HOME: home };
+    const output = await sh(home, `sha256sum *.tgz > SHA256SUMS; ${PUBLISH} ${flags}`, env);
+    return { output, tags: new Set(tags) };
+  }
+
+  test(
+    "counts a conflict as published, and tags a prerelease as next",
+    { timeout: FULL.timeout },
+    async () => {
+      const { output, tags } = await publish("1.1.0-rc.1", 409);
+      expect(output.match(/is already published/gu)).toHaveLength(PACKAGES);
+      expect(tags).toEqual(new Set(["next"]));
+    },
+  );
+
+  test("fails on another rejection", { timeout: FULL.timeout }, async () => {
+    await expect(publish("1.1.0", 403)).rejects.toThrow(/cannot publish .*E403/su);
+  });
 });
 
 describe("a registry", FULL, () => {
@@ -115,6 +164,12 @@ describe("a registry", FULL, () => {
     expect(interrupted).toMatchObject({ code: 1, stderr: expect.stringContaining("E403") });
     expect(resumed.match(/\w+(?=@\S+ is already)/gu)).toEqual(["codec", "fiber", "rpc"]);
     expect(resumed.match(/^publishing /gmu)).toHaveLength(PACKAGES - 3);
+  });
+
+  test("tags a release as latest", async () => {
+    const response = await fetch(`${registry}${NAME}`);
+    const { version } = JSON.parse(read(root, "package.json")) as { version: string };
+    expect(await response.json()).toMatchObject({ "dist-tags": { latest: version } });
   });
 
   test("gets nothing from a dry run, and libraries can have a scope", async () => {
