@@ -61,15 +61,11 @@ export function stageLibraryManual(directory, name) {
   for (const page of [`${home}README.md`, `${home}CHANGELOG.md`, ...manual]) {
     const file = packedPath(page);
     const original = readFileSync(file, "utf8");
-    const needsCommand = original.includes("node_modules/.bin:$PATH");
+    // Only the `dt` package has the command.
+    const needsCommand = page === "docs/install.md" || /^ *dt \w/mu.test(original);
     const text = original.replaceAll(LINK, (link, label, href) => {
       if (href === undefined) {
-        // Only the `dt` package has the command.
-        return needsCommand
-          ? link
-          : link
-              .replaceAll('from "dt/', 'from "@dt/')
-              .replace(/\.\/dt-[\d.]+tgz/u, "./vendor/dt-*.tgz");
+        return needsCommand ? link : link.replaceAll('from "dt/', 'from "@dt/');
       }
       const target = join(dirname(page), href);
       return (target.startsWith(home) || target.startsWith("docs/")) &&
@@ -77,6 +73,9 @@ export function stageLibraryManual(directory, name) {
         ? link.replace(`](${href}`, `](${relative(dirname(file), packedPath(target))}`)
         : label;
     });
-    writeFileSync(file, text);
+    writeFileSync(
+      file,
+      needsCommand ? text : text.replaceAll("#in-a-project", "#separate-libraries"),
+    );
   }
 }

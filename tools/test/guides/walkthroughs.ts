@@ -34,22 +34,27 @@ export function pagesOf(source: Source): Walkthrough[] {
     return { page, steps: stepsOf(text), programs };
   });
   const [clone, ...steps] = stepsOf(readGuide(source, "README.md"));
-  assert.match(JSON.stringify(clone), /"npm start /u, "the README starts with a clone's commands");
+  assert.match(JSON.stringify(clone), /npm start /u, "the README starts with a clone's commands");
   const packages = source
     .list("packages/*/README.md", "apps/server/README.md")
     .map((page) => ({ page, steps: firstProgram(readGuide(source, page)), programs: [] }));
-  return [...guides, { page: "README.md", steps, programs: [] }, ...packages];
+  return [
+    ...guides,
+    { page: "README.md", steps: [server("dt dev --nodes 3"), ...steps], programs: [] },
+    ...packages,
+  ];
+}
+
+function server(command: string): Step {
+  return { line: 0, kind: "background", text: command, expected: ["The cluster serves"] };
 }
 
 function firstProgram(page: string): Step[] {
   const text = /^```ts\n([^]*?)^```/mu.exec(page)?.[1] ?? "";
   assert.match(text, /import /u);
-  const servers = (page.match(/(?<=start `)dt dev --\w+/gu) ?? []).map((command): Step => ({
-    line: 0,
-    kind: "background",
-    text: command,
-    expected: ["The cluster serves"],
-  }));
+  const servers = (page.match(/(?<=start `)dt dev --\w+/gu) ?? []).map((command) =>
+    server(command),
+  );
   const expected = page.match(/(?<=(?:It|program|run) prints (?:`[^`]+` and )?`)[^`]+/gu) ?? [];
   return [
     ...servers,

@@ -60,21 +60,16 @@ for (const [runtime, run] of Object.entries({
 })) {
   const requirement =
     process.env["DT_FULL"] === "1" ? needsPrograms(runtime) : needs("--full", false);
-  test(
-    `the README's library examples run under ${runtime}`,
-    { ...SLOW, ...requirement },
-    async () => {
-      const project = await install("npm install", "mq");
-      for (const [, file, code] of read(root, "README.md").matchAll(
-        /```ts title="(.*)"\n([^]*?)```/gu,
-      )) {
-        fs.writeFileSync(join(project, file!), code!);
-      }
-      const script = `export NO_COLOR=1 DO_NOT_TRACK=1 DENO_NO_UPDATE_CHECK=1
-        for name in hello counter counter orders; do ${run} $name.mts; done`;
-      expect(await sh(project, script)).toBe("hello world\n7\n14\n1 pear\n2 plum\n");
-    },
-  );
+  test(`the libraries' examples run under ${runtime}`, { ...SLOW, ...requirement }, async () => {
+    const project = await install("npm install", "mq");
+    for (const name of ["rpc", "raft-log-file", "mq"]) {
+      const [, code] = /```ts\n([^]*?)```/u.exec(read(root, "packages", name, "README.md"))!;
+      fs.writeFileSync(join(project, `${name}.mts`), code!);
+    }
+    const script = `export NO_COLOR=1 DO_NOT_TRACK=1 DENO_NO_UPDATE_CHECK=1
+        for name in rpc raft-log-file raft-log-file mq; do ${run} $name.mts; done`;
+    expect(await sh(project, script)).toBe("hello world\n7\n14\nshipped one apple to anna\n");
+  });
 }
 
 test("every library has working links, source maps, and types for ES2023", SLOW, async () => {

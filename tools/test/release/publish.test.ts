@@ -219,6 +219,10 @@ describe("a registry", FULL, () => {
       for (const [, file, code] of readme.matchAll(/```ts title="(.*)"\n([^]*?)```/gu)) {
         fs.writeFileSync(join(project, file!), code!);
       }
+      for (const name of ["rpc", "raft-log-file"]) {
+        const page = read(project, `node_modules/${NAME}-${name}/README.md`);
+        fs.writeFileSync(join(project, `${name}.mts`), /```ts\n([^]*?)```/u.exec(page)![1]!);
+      }
       await sh(
         project,
         `"$BIN"/tsc --noEmit --strict --module nodenext --target esnext \
@@ -226,18 +230,15 @@ describe("a registry", FULL, () => {
       );
 
       const PATH = `${project}/node_modules/.bin:${userEnv["PATH"]}`;
-      const terminal = new Terminal(project, scratchDirectory(), {
-        PATH,
-        DT_ENDPOINTS: "127.0.0.1:7200",
-      });
+      const terminal = new Terminal(project, scratchDirectory(), { PATH });
       onTestFinished(() => terminal.kill());
       for (const [kind, script, expected] of [
-        ["run", "node hello.mts", "hello world"],
-        ["run", "node counter.mts; node counter.mts", "7\n14"],
-        ["run", "node orders.mts", "1 pear\n2 plum"],
-        ["background", "dt dev --nodes 1 --port 7200", "node_modules/.bin/dt kv put"],
+        ["run", "node rpc.mts", "hello world"],
+        ["run", "node raft-log-file.mts; node raft-log-file.mts", "7\n14"],
+        ["background", "dt dev --nodes 1", "node_modules/.bin/dt kv put"],
+        ["run", "node job.mts", "shipped one pear"],
         ["run", "dt config draft web pool=20; dt config publish web", "release 1"],
-        ["background", "node web.mts", "pool 20"],
+        ["run", "node web.mts", "pool 20"],
       ] as const) {
         const { output } = await terminal.run(kind, script);
         await expect.poll(output).toContain(expected);
