@@ -26,7 +26,8 @@ if (needsBuild && isInstalled) {
       cpSync(join(scratch, workspace, "dist"), join(root, workspace, "dist"), {
         recursive: true,
         // Without its build info, the compiler replaces these files if the directory is used as a checkout later.
-        filter: (path) => !path.endsWith(".tsbuildinfo"),
+        // npm 12 is slow to exclude many files, so the others that `files` excludes are not copied either.
+        filter: (path) => !/\.(?:tsbuildinfo|map|(?:test|kit)\.[\w.]+)$/u.test(path),
       });
     }
     useRelativeImports();

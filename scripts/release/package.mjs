@@ -10,7 +10,10 @@ import { MANUAL_FILES, relinkManual } from "./manual.mjs";
  */
 export function stagePackage(directory) {
   const manifest = readManifest(root);
-  const include = manifest.files.filter((pattern) => !pattern.startsWith("!"));
+  // `files` names whole directories, because npm 12 takes quadratic time for patterns that match thousands of files.
+  const include = manifest.files
+    .filter((pattern) => !pattern.startsWith("!"))
+    .flatMap((pattern) => [pattern, `${pattern}/**`]);
   const exclude = manifest.files
     .filter((pattern) => pattern.startsWith("!"))
     .map((pattern) => pattern.slice(1));

@@ -30,14 +30,15 @@ const LAYERS = [
 const pnpmManifest = readFileSync(join(root, "node_modules/pnpm/package.json"), "utf8");
 const { version: pnpmVersion } = JSON.parse(pnpmManifest) as { version: string };
 const INSTALLERS = {
-  npm: ["npm", "install", "--no-audit", "--no-fund"],
+  npm: ["npx", "-y", "npm@12", "install", "--allow-git=root", "--no-audit", "--no-fund"],
+  "npm of Node": ["npm", "install", "--allow-git=root", "--no-audit", "--no-fund"],
   // It builds what comes from git only where it is allowed to.
   pnpm: ["npx", "-y", `pnpm@${pnpmVersion}`, "add", "--dangerously-allow-all-builds"],
 };
 
 /** `.ci/run --full` sets the variable. */
 const TESTED: readonly (keyof typeof INSTALLERS)[] =
-  process.env["DT_FULL"] === "1" ? ["npm", "pnpm"] : ["npm"];
+  process.env["DT_FULL"] === "1" ? ["npm", "npm of Node", "pnpm"] : ["npm"];
 
 describe("installed from git", needs("a git checkout", existsSync(join(root, ".git"))), () => {
   test.each(TESTED)("by %s, the command and every layer work", async (by) => {
