@@ -31,9 +31,10 @@ export class Losses {
     this.#all.forEach((loss) => (loss.noticedMs = Math.min(loss.noticedMs, nowMs)));
   }
 
-  /** The number of recoveries of a subject's groups. Restores do not count. */
-  count(subject: string): number {
-    return this.#all.filter((each) => each.subject === subject).length;
+  /** The number of recoveries of a subject's groups, and of restores of a backup that began before `readMs`. */
+  count(subject: string, readMs: number): number {
+    return this.#of(subject).filter((each) => each.subject !== null || each.fromMs <= readMs)
+      .length;
   }
 
   /** Whether the effect of a call may be lost. */

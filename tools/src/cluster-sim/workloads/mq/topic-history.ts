@@ -253,14 +253,15 @@ export class TopicHistory {
     }
   }
 
-  /** A consumer repeats the messages whose commit the survivor did not know of, at most once per recovery. */
+  /**
+   * A consumer repeats the messages whose commit the survivor did not know of, at most once per recovery. The backup of a stopped cluster
+   * can have such messages too, but a restore repeats only what was read after the backup.
+   */
   #permitRepeat(consumer: string, partition: number, offset: number, value: string): void {
     const key = `${consumer}/${partition}`;
     const repeats = this.#repeats.get(key) ?? 0;
-    if (
-      this.#readers.get(consumer)?.has(value) === true &&
-      repeats < this.#app.cluster.losses.count(this.topic)
-    ) {
+    const read = this.#reads().find((each) => each.consumer === consumer && each.value === value);
+    if (read !== undefined && repeats < this.#app.cluster.losses.count(this.topic, read.timeMs)) {
       this.#repeats.set(key, repeats + 1);
       // The value removes this step too if a later recovery discards the message.
       this.#steps.push({ event: "move", consumer, partition: String(partition), offset, value });
