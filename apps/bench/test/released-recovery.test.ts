@@ -144,3 +144,35 @@ test("forces a stopped node below feature level 6, although its majority is kept
   expect(await treeOf(1).get("key")).not.toBeNull();
   expect((await admin.status()).nodes).toHaveLength(2);
 });
+
+test("restores a group from the file that dt snapshot save of 0.6.0 has written", async (context) => {
+  const { released, cluster, admin, treeOf, untilReplicated } = await startReleased(context);
+  await admin.groups.add({ groupId: 7, kind: "tree", members: [1] });
+  await Promise.all([1, 7].map((id) => treeOf(id).put("key", String(id))));
+  await untilReplicated();
+  const directory = scratchDirectory();
+  const [snapshot, whole] = [join(directory, "snapshot"), join(directory, "whole")];
+  const rest = join(directory, "rest");
+  const endpoints = `--endpoints=${cluster.endpoints}`;
+  await using raft = new RaftClient({ endpoints: cluster.endpoints, timeoutMs: PATIENCE_MS });
+  await raft.takeSnapshot(cluster.node(1), 7);
+  await run(released, "snapshot", "save", cluster.node(1).dataDir, snapshot, "--group=7");
+  await run(CURRENT, "backup", "save", whole, endpoints);
+  await run(CURRENT, "backup", "save", rest, "--without=7", endpoints);
+  await cluster.close();
+
+  await using restored = await prepareCluster({ directory: scratchDirectory(), nodeCount: 1 });
+  const { dataDir, host, port } = restored.node(1);
+  const node = [`--data=${dataDir}`, `--cluster=${restored.clusterId}`, "--node=1"];
+  const restore = (...files: string[]) =>
+    run(CURRENT, "backup", "restore", ...files, ...node, `--members=1=${host}:${port}`);
+  expect((await restore(snapshot)).output).toContain("with --snapshot");
+  expect((await restore(whole, "--snapshot", snapshot)).output).toContain("already contains");
+  expect(await restore(rest, "--snapshot", snapshot)).toMatchObject({ isOk: true });
+  await restored.start();
+  await using client = new RaftClient({ endpoints: restored.endpoints, timeoutMs: PATIENCE_MS });
+  for (const groupId of [1, 7]) {
+    const value = Buffer.from(String(groupId));
+    expect(await new KvClient(client, { groupId }).get("key")).toMatchObject({ value });
+  }
+});

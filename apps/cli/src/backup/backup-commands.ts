@@ -74,6 +74,12 @@ export function registerBackupCommands(program: Command, context: CliContext): v
       "--long-revisions",
       "give the etcd store revisions of 16 digits, if its clients have seen such revisions since the backup",
     )
+    .option(
+      "--snapshot <file>",
+      "take a group that the backup lacks from a snapshot file of an earlier release; repeatable",
+      append,
+      [],
+    )
     .addOption(outputOption())
     .action((file, options) => restoreCommand(context, file, options));
 }

@@ -14,6 +14,7 @@ interface RestoreOptions {
   readonly members: readonly Member[];
   readonly history?: string;
   readonly longRevisions?: boolean;
+  readonly snapshot: readonly string[];
   readonly output: "table" | "json";
 }
 
@@ -29,6 +30,7 @@ export async function restoreCommand(
     members: options.members,
     history: options.history,
     longRevisions: options.longRevisions,
+    snapshots: options.snapshot.map((name) => resolve(terminal.cwd, name)),
     clusterId: options.cluster,
     nodeId: options.node,
     dataDir: resolve(terminal.cwd, options.data),
@@ -38,7 +40,7 @@ export async function restoreCommand(
 
 function describe(
   file: string,
-  { cluster, data, members, node, history: given, longRevisions }: RestoreOptions,
+  { cluster, data, members, node, history: given, longRevisions, snapshot }: RestoreOptions,
   done: RestoredNode,
 ): string {
   const { history, keys, groups } = done;
@@ -54,7 +56,8 @@ function describe(
   lines.push(`${describeOmissions("not restored", done)}${NEVER_SAVED}`.trimEnd());
   const nodes = members.filter(({ nodeId }) => nodeId !== node);
   if (given === undefined && nodes.length > 0) {
-    const alike = `--cluster ${quote(cluster)} --members ${formatMembers(members)} --history ${history}${longRevisions === true ? " --long-revisions" : ""}`;
+    const snapshots = snapshot.map((name) => ` --snapshot ${quote(name)}`).join("");
+    const alike = `--cluster ${quote(cluster)} --members ${formatMembers(members)} --history ${history}${longRevisions === true ? " --long-revisions" : ""}${snapshots}`;
     lines.push(
       "before you start this node, restore the other nodes from the same file, each into its own data directory:",
       ...nodes.map(

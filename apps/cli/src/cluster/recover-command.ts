@@ -6,6 +6,7 @@ import {
   type GroupChoice,
 } from "@dt/cluster/internal";
 import type { Command } from "commander";
+import { positiveInteger, splitList } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import { withCluster } from "../client/connect.ts";
@@ -17,11 +18,17 @@ import { printRows } from "./groups-command.ts";
 
 interface RecoverOptions extends AdminCommandOptions {
   readonly confirm?: string;
+  readonly empty?: readonly number[];
 }
 
 export function registerRecoverCommand(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "recover")
     .option("--confirm <sentence>", "the sentence that the plan prints; skips the question")
+    .option(
+      "--empty <ids>",
+      "also start these groups empty, because none of their replicas can be opened; separated by commas",
+      (text) => splitList(text).map(positiveInteger),
+    )
     .description(
       "continue every group that has lost its majority on the running survivors; shows what is lost first; rerun to resume",
     )
@@ -32,7 +39,9 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<vo
   const { terminal } = context;
   const { timeout } = options;
   const makePlan = (): Promise<ClusterPlan | null> =>
-    withCluster(context, options, true, (raft) => planClusterRecovery(raft, timeout));
+    withCluster(context, options, true, (raft) =>
+      planClusterRecovery(raft, timeout, options.empty),
+    );
   let plan = await makePlan();
   if (plan !== null) {
     terminal.stderr.write(describePlan(plan));
@@ -61,7 +70,7 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<vo
   });
   if (status === null) {
     throw usageError(
-      "a majority is reachable, so this run changed nothing; replace lost nodes with dt cluster replace, and recover single groups with dt log recover",
+      "a majority is reachable, so this run changed nothing; replace lost nodes with dt cluster replace, and recover single groups with dt log recover --group. If that cannot open any replica, pass the group to --empty",
     );
   }
   await printRows(
@@ -90,7 +99,7 @@ function describePlan({ keep, gone, groups, isFenced }: ClusterPlan): string {
   return (
     formatTable(["group", "kind", "plan"], rows) +
     `survivors: node ${keep.map(({ nodeId }) => nodeId).join(", ")}\n` +
-    `permanently abandoned: ${gone.length === 0 ? "nodes that are already removed" : `node ${gone.join(", ")}`}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED\n` +
+    `permanently abandoned: ${gone.length === 0 ? "replicas that do not run" : `node ${gone.join(", ")}`}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED\n` +
     (isFenced
       ? ""
       : "WARNING: the feature level is below 5, so you must keep those nodes stopped and restart all clients\n")
@@ -102,9 +111,9 @@ function describeChoice(group: GroupChoice): string {
     case "keep":
       return "unchanged: its majority is kept";
     case "empty":
-      return "no survivor has a replica: STARTS EMPTY";
+      return "no survivor has a usable replica: STARTS EMPTY";
     case "skip":
-      return "no surviving voter runs it: stays unavailable until dt log recover, or a later run";
+      return "no surviving voter runs it: stays unavailable until dt log recover --group, or a later run with --empty";
     case "force": {
       const { nodeId, index, timestampMs } = group.from;
       const written = timestampMs === 0 ? "" : `, written ${new Date(timestampMs).toISOString()}`;

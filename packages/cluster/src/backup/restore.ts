@@ -19,7 +19,7 @@ import { requireQueue } from "../offline/offline-kinds.ts";
 import { firstRevision, newHistory, readHistory, startOf } from "./history.ts";
 import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./new-directory.ts";
 import type { Omissions } from "./omissions.ts";
-import { placeRestored, restoredValue } from "./restored-groups.ts";
+import { groupsIn, placeRestored, restoredValue } from "./restored-groups.ts";
 import { joined, RenewedLog } from "./saved-log.ts";
 import { scanBackup, type BackupOptions, type BackupScan, type ScannedGroup } from "./scan.ts";
 import { SnapshotFile, type SavedGroup } from "./snapshot-file.ts";
@@ -31,6 +31,7 @@ const RESTORE_RULES: OptionRules<RestoreOptions> = {
   dataDir: ANY,
   history: ANY,
   longRevisions: FLAG,
+  snapshots: ANY,
   progress: ANY,
   displayName: ANY,
   queue: ANY,
@@ -50,6 +51,8 @@ export interface RestoreOptions extends BackupOptions {
   readonly history?: string | undefined;
   /** Gives the etcd store revisions of 16 digits. Set it on every node if clients have seen such revisions since the backup. */
   readonly longRevisions?: boolean | undefined;
+  /** Files from `dt snapshot save --group` of 0.6.0 or earlier. Each supplies a group that the backup lists but has no data for. */
+  readonly snapshots?: readonly string[] | undefined;
 }
 
 /** The result of `restoreBackup`. `keys` and `revision` describe the config group. */
@@ -83,8 +86,19 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   await discardBlank(path);
   await checkNew(path);
   await using saved = await SnapshotFile.open(file);
-  const scan = await scanBackup(file, saved, options);
+  await using files = new AsyncDisposableStack();
+  const added = new Map<number, SavedGroup>();
+  for (const name of options.snapshots ?? []) {
+    const group = addedGroup(saved, name, files.use(await SnapshotFile.open(name)), added);
+    added.set(group.newest.head.groupId, group);
+  }
+  const others = [...saved.others, ...added.values()];
+  const scan = await scanBackup(file, { first: saved.first, others }, options);
   const { tree } = scan.first;
+  const unlisted = added.keys().find((groupId) => !groupsIn(tree.directory).has(groupId));
+  if (unlisted !== undefined) {
+    throw argumentError(`the cluster of the backup has no group ${unlisted}`);
+  }
   const placed = placeRestored(
     tree.directory,
     members.map((member) => member.nodeId),
@@ -117,6 +131,25 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
     underReplicated: underReplicated(placed),
     ...scan.omissions,
   };
+}
+
+/** Throws DT_SERVER_ARGUMENT unless the snapshot file can add its group to the backup. */
+function addedGroup(
+  backup: SnapshotFile,
+  name: string,
+  { first }: SnapshotFile,
+  added: ReadonlyMap<number, SavedGroup>,
+): SavedGroup {
+  const { groupId, meta, origin } = first.head;
+  const ids = [backup.head.groupId, ...backup.others.map(({ newest }) => newest.head.groupId)];
+  if (ids.includes(groupId) || added.has(groupId)) {
+    throw argumentError(`${name} contains group ${groupId}, which another file already contains`);
+  }
+  const { clusterId } = backup.head.origin ?? {};
+  if (origin !== undefined && clusterId !== undefined && origin.clusterId !== clusterId) {
+    throw argumentError(`${name} is from cluster ${origin.clusterId}, not from ${clusterId}`);
+  }
+  return { newest: first, parts: [first], lastIndex: meta.index };
 }
 
 /** Every group starts a new history, also one that the backup lacks. A saved tree does so by moving its revisions instead. */

@@ -56,12 +56,13 @@ export interface BackupScan {
 /** Reads a whole backup and validates it as a restored node would. Rejects with DT_SERVER_BACKUP_FILE. */
 export async function scanBackup(
   path: string,
-  { first, others }: SnapshotFile,
+  { first, others }: Pick<SnapshotFile, "first" | "others">,
   options: BackupOptions,
 ): Promise<BackupScan> {
   const { displayName: file = path, progress: startProgress = NO_PROGRESS } = options;
   if (first.head.groupId !== CONFIG_GROUP_ID) {
-    throw fileError(file, `the file contains group ${first.head.groupId}, not the config group`);
+    const reason = `the file contains group ${first.head.groupId}, not the config group: add it to the restore of a backup with --snapshot`;
+    throw fileError(file, reason);
   }
   const hash = createHash("sha256");
   const parts = [first, ...others.flatMap((group) => group.parts)];

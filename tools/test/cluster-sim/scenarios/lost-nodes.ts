@@ -11,6 +11,7 @@ import { DATA_DIR, type Machine } from "../../../src/cluster-sim/cluster/machine
 import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
 import { install } from "../../../src/cluster-sim/operator/nodes.ts";
 import { loseMachines, recover } from "../../../src/cluster-sim/operator/recovery.ts";
+import { CUT } from "../../../src/cluster-sim/runtime/network.ts";
 import type { World } from "../../../src/cluster-sim/runtime/world.ts";
 import { startCluster, type Scenarios } from "../../../src/cluster-sim/scenario.ts";
 import { hostLedgers } from "../../../src/cluster-sim/workloads/ledgers.ts";
@@ -110,6 +111,33 @@ async function drill(
   });
 }
 
+/** A lost node returns before the survivors finish the recovery that `dt log recover` of 0.6.0 has left. */
+async function returnEarly(world: World, missesRemoval: boolean) {
+  const cluster = await startCluster(world, { nodes: 3 });
+  const [first, , lost] = cluster.machines;
+  assert.ok(first && lost);
+  const disaster = await loseMachines(cluster, [lost], 0);
+  await stopForRecovery(cluster);
+  const pending = { startMs: 1e12, gone: [3], keep: [], promoted: [], groups: [] };
+  first.disk.install(`${DATA_DIR}/abandonment.json`, JSON.stringify(pending));
+  lost.mayExitUntilMs = Infinity;
+  disaster.repower();
+  cluster.machines.forEach((machine) => cluster.start(machine));
+  const isCampaigning = ({ raft }: Machine) =>
+    (raft?.group(1)?.status().role ?? "follower") !== "follower";
+  while (!cluster.machines.some(isCampaigning)) {
+    await world.sleep(1);
+  }
+  // The connections outlast this fault.
+  const heal = world.network.impair((_from, to) => missesRemoval && to === lost, CUT);
+  while (first.raft?.group(1)?.configuration.members.length !== 2) {
+    await world.sleep(10);
+  }
+  heal();
+  await world.sleep(20_000);
+  assert.ok(isAbandoned(lost));
+}
+
 export const SCENARIOS: Scenarios = {
   async "a recovery forces only the groups without a majority, and the others keep their leaders"(
     world,
@@ -160,6 +188,48 @@ export const SCENARIOS: Scenarios = {
     await settle(cluster);
     assert.equal(await values(cluster), "old,old,old,old,none");
   },
+
+  async "a group whose replicas cannot be opened starts empty if it is named, and no node is lost"(
+    world,
+  ) {
+    const cluster = await start(world);
+    const line = await stopForRecovery(cluster);
+    const broken = [MINORITY, LOST].flatMap((groupId) =>
+      cluster.machines
+        .filter(({ nodeId }) => PLACES.get(groupId)?.includes(nodeId))
+        .map((machine) => ({ groupId, machine })),
+    );
+    for (const { groupId, machine } of broken) {
+      const { disk } = machine;
+      const segments = disk.filesIn(`${DATA_DIR}/${groupId}/log`).filter((n) => n.endsWith(".log"));
+      segments.forEach((name) => disk.write(disk.file(name), Buffer.alloc(8192, 7), 0));
+      machine.disk.damagedGroups.add(groupId);
+    }
+    const host = cluster.machines[3];
+    assert.match((await cluster.dt(line, host)).stderr, /dt cluster recover --empty/u);
+    assert.match((await cluster.dt(`${line} --group ${LOST}`, host)).stderr, /DT_LOG_CORRUPT/u);
+    cluster.machines.forEach((machine) => cluster.start(machine));
+    await world.sleep(20_000);
+    assert.match((await cluster.dt("cluster recover")).stderr, /pass the group to --empty/u);
+    const wrong = await cluster.dt(`cluster recover --empty ${LOST},${MAJORITY}`);
+    assert.match(wrong.stderr, /group 8 has a running replica/u);
+
+    const sentence = `nobody is given up; group ${MINORITY}, group ${LOST} will start empty`;
+    await cluster.complete(`cluster recover --empty ${MINORITY},${LOST} --confirm "${sentence}"`);
+    await cluster.complete("cluster balance");
+    await settle(cluster);
+    assert.equal(await values(cluster), "old,none,old,old,none");
+    assert.deepEqual(
+      [1, MINORITY].map((id) => groupOf(cluster, id).voters.length),
+      [5, 3],
+    );
+    assert.ok(broken.every(({ machine }) => machine.disk.find(`${DATA_DIR}/dropped`)));
+  },
+
+  "a lost node that returns before its removal is abandoned": (world) => returnEarly(world, false),
+
+  "a lost node that returns and misses its removal is abandoned": (world) =>
+    returnEarly(world, true),
 
   async "a survivor that has continued the old history with the lost nodes is rebuilt"(world) {
     const cluster = await startCluster(world, { nodes: 5, settings: SOON_COMPACTED });
