@@ -274,7 +274,7 @@ test("dt cluster and dt top", async () => {
     cluster add-group --id 900 --replicas 2
     cluster renew-witnesses
     cluster groups`);
-  expect((await attempt("cluster recover")).stderr).toContain("a majority is reachable");
+  expect((await attempt("cluster recover")).stderr).toContain("every group has its majority");
   const [fourth, fifth] = [await cluster.startJoining(), await cluster.startJoining()];
   const voters = [1, 2, 3, 4].map((id) => `--voter ${id}=${addressOf(cluster.node(id))}`);
   await run(`

@@ -76,6 +76,12 @@ async function open(
   return { settings, problems };
 }
 
+it.each([-1, 0, Number.NaN, "5"])("rejects a timeoutMs of %o", async (timeoutMs) => {
+  await expect(open({ namespace: "web", timeoutMs: timeoutMs as number })).rejects.toThrow(
+    /timeoutMs.*a number above 0/u,
+  );
+});
+
 /** Returns a client whose endpoints are unreachable. */
 async function lonely(): Promise<KvClient> {
   const [port = 0] = await freePorts(1);

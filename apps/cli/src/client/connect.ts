@@ -9,7 +9,7 @@ import type { CliContext } from "../cli-context.ts";
 import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
 import { adviceOn, isCallError } from "../failure.ts";
 import { CallFailure } from "./call-failure.ts";
-import { adviceOnAddresses } from "./cluster-view.ts";
+import { adviceOnAddresses, type ClusterView } from "./cluster-view.ts";
 import { ConnectionProbe } from "./connection-probe.ts";
 import { RenewedSecurity } from "./renewed-security.ts";
 import { CONNECTION_OPTIONS, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
@@ -131,7 +131,7 @@ export async function withClient<T>(
       const view = await probe.view(viewMs);
       const isLeaderless = error.code === "DT_RAFT_NO_LEADER" && view.nodes.some(isReachable);
       context.advice ??= probe.adviceOnLogin(error) ?? adviceOnAddresses(view);
-      context.advice ??= isLeaderless ? ADVICE_WITHOUT_LEADER : null;
+      context.advice ??= isLeaderless ? adviceWithoutLeader(view) : null;
       context.advice ??= view.nodes.some(isReachable) ? null : await explain();
       throw new CallFailure(error, view, endpoints.from, isRead);
     }
@@ -152,9 +152,12 @@ export function withCluster<T>(
   return withClient(context, options, use, { isRead, failsOnRejection: true });
 }
 
-/** Some nodes are up, but they are too few or cannot reach each other. */
-const ADVICE_WITHOUT_LEADER =
-  "start nodes until a majority of the voters is running, and check them with dt cluster status";
+/** Some nodes are up, but a call has found no leader. The view describes only the config group. */
+function adviceWithoutLeader({ nodes }: ClusterView): string {
+  return nodes.some((node) => node.isReachable && node.leaderId !== 0)
+    ? "the config group has a leader; dt cluster groups shows which group is unavailable, and why"
+    : "start nodes until a majority of the voters is running, and check them with dt cluster status";
+}
 
 function isReachable(node: { readonly isReachable: boolean }): boolean {
   return node.isReachable;

@@ -1,3 +1,4 @@
+import { ClusterAdmin, CONFIG_GROUP_ID, type ClusterStatus } from "@dt/cluster";
 import {
   applyClusterRecovery,
   finishClusterRecovery,
@@ -5,16 +6,22 @@ import {
   type ClusterPlan,
   type GroupChoice,
 } from "@dt/cluster/internal";
+import type { RaftClient } from "@dt/raft";
 import type { Command } from "commander";
 import { positiveInteger, splitList } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
 import { usageError } from "../cli-error.ts";
 import { withCluster } from "../client/connect.ts";
-import { sentenceOf } from "../log/recovery-text.ts";
+import { describeUnconfirmed, nodesIn, sentenceOf } from "../log/recovery-text.ts";
 import { formatTable } from "../output.ts";
 import { requireConfirmation } from "../prompt.ts";
 import { adminCommand, type AdminCommandOptions } from "./admin.ts";
 import { printRows } from "./groups-command.ts";
+
+const RECOVERED =
+  "recovered; restore the replica counts with dt cluster add and dt cluster balance\n";
+const ALREADY_RECOVERED =
+  "already recovered: every group has its majority, so nothing was changed\n";
 
 interface RecoverOptions extends AdminCommandOptions {
   readonly confirm?: string;
@@ -47,7 +54,7 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<vo
     terminal.stderr.write(describePlan(plan));
     const sentence = sentenceFor(plan);
     if (options.confirm !== sentence) {
-      const problem = `nothing was changed; to apply the plan, pass --confirm "${sentence}"`;
+      const problem = describeUnconfirmed(options.confirm, sentence);
       await requireConfirmation(
         terminal,
         `dt: ${sentence}. Type recover to confirm: `,
@@ -60,25 +67,52 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<vo
       }
     }
   }
-  const status = await withCluster(context, options, false, async (raft) => {
+  const { status, footer } = await withCluster(context, options, false, async (raft) => {
     if (plan !== null) {
+      terminal.stderr.write(
+        "applying the plan; an interruption does not undo it, so rerun the command after one\n",
+      );
       await applyClusterRecovery(raft, plan, timeout, (id) =>
         terminal.stderr.write(`restarting node ${id}\n`),
       );
     }
-    return finishClusterRecovery(raft, timeout);
+    const finished = await finishClusterRecovery(raft, timeout);
+    return finished === null
+      ? { status: await requireRecovered(raft, options), footer: ALREADY_RECOVERED }
+      : { status: finished, footer: RECOVERED };
   });
-  if (status === null) {
+  await printRows(context, options, status.groups, footer);
+}
+
+/** For a run that has found nothing to do. Throws a usage error unless the nodes in `--confirm` are removed, and every group is available. */
+async function requireRecovered(
+  raft: RaftClient,
+  { confirm, timeout }: RecoverOptions,
+): Promise<ClusterStatus> {
+  const status = await new ClusterAdmin(raft, { timeoutMs: timeout }).status();
+  const unavailable = status.groups.flatMap(({ groupId, state, outlook }) =>
+    state === "wanted" && outlook.spare < 0 ? groupId : [],
+  );
+  if (unavailable.length > 0) {
     throw usageError(
-      "a majority is reachable, so this run changed nothing; replace lost nodes with dt cluster replace, and recover single groups with dt log recover --group. If that cannot open any replica, pass the group to --empty",
+      `group ${unavailable.join(", ")} is unavailable, but this command cannot recover it now, so nothing was changed; dt cluster groups shows why. If its replicas cannot start, use dt log recover --group. If that cannot open any replica, pass the group to --empty`,
     );
   }
-  await printRows(
-    context,
-    options,
-    status.groups,
-    "recovered; restore the replica counts with dt cluster add and dt cluster balance\n",
-  );
+  const named = confirm === undefined ? null : nodesIn(confirm);
+  const leader = status.nodes.find(({ nodeId }) => nodeId === status.groups[0]?.leaderId);
+  if (named !== null && leader !== undefined) {
+    const { groups } = await raft.status(leader, timeout);
+    const config = groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.configuration;
+    if (named.every((id) => config?.removed.includes(id))) {
+      return status;
+    }
+  }
+  const down = status.nodes.flatMap(({ nodeId, reason }) => (reason === "" ? [] : nodeId));
+  const advice =
+    down.length === 0
+      ? ""
+      : `; node ${down.join(", ")} does not respond: start it, or use dt cluster replace if it is lost`;
+  throw usageError(`every group has its majority, so nothing was changed${advice}`);
 }
 
 function sentenceFor({ gone, groups }: ClusterPlan): string {

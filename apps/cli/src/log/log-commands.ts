@@ -93,7 +93,6 @@ export function registerLogCommands(program: Command, context: CliContext): void
       "--keep <id=host:port>",
       "a surviving node, including this one; repeatable",
       collectMembers,
-      [],
     )
     .option(
       "--start <id=host:port>",

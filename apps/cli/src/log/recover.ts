@@ -11,6 +11,7 @@ import {
   describeDropped,
   describeNextSteps,
   describePlan,
+  describeUnconfirmed,
   emptiedGroups,
   sentenceOf,
 } from "./recovery-text.ts";
@@ -52,7 +53,7 @@ export async function recoverNode(
   await print(stdout, describePlan(plan));
   if (!isConfirmed) {
     const sentence = sentenceOf(plan.gone, emptiedGroups(plan));
-    await print(stdout, `nothing was changed; to apply the plan, pass --confirm "${sentence}"\n`);
+    await print(stdout, `${describeUnconfirmed(options.confirm, sentence)}\n`);
     context.exitCode = CliExit.failed;
     return;
   }

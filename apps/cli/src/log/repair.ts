@@ -83,9 +83,10 @@ export async function repairDirectory(
     if (isCut) {
       await print(stdout, `${describeDropped(dropped)}done: ${loss}\n`);
     } else if (loss !== "") {
+      const reason = options.confirm === undefined ? "" : "the confirmation does not match, so ";
       await print(
         stdout,
-        `no entry was dropped. Only if no other member has these entries, drop them, ACKNOWLEDGED WRITES INCLUDED, with --confirm "${loss}"\n`,
+        `${reason}no entry was dropped. Only if no other member has these entries, drop them, ACKNOWLEDGED WRITES INCLUDED, with --confirm "${loss}"\n`,
       );
     }
   }

@@ -43,7 +43,7 @@ export const SETTINGS_RULES: OptionRules<SettingsOptions<never>> = {
   releases: FLAG,
   instance: ANY,
   file: ANY,
-  timeoutMs: ANY,
+  timeoutMs: is.optional(is.matching("a number above 0", (ms) => typeof ms === "number" && ms > 0)),
   onProblem: ANY,
   schema: is.matching("a Standard Schema, such as a zod schema", isStandardSchema),
   namespace: is.matching("a string or an array of strings", (names: unknown) =>

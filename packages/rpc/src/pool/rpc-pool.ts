@@ -80,7 +80,7 @@ export class RpcPool extends Caller implements PoolRouter {
     } = options;
     const addresses = typeof given === "string" ? (parseAddresses(given) ?? []) : given;
     const health = { unhealthyAfter, unhealthyMs };
-    checker.check({ ...health, resolveEveryMs }, RULES, addressProblems(addresses));
+    checker.check({ ...health, resolveEveryMs }, RULES, addressProblems(addresses, given));
     const { lookup } = clientOptions;
     // The client rejects any other `lookup`.
     const resolves = resolveEveryMs > 0 && (lookup === undefined || typeof lookup === "function");
@@ -288,10 +288,11 @@ export class RpcPool extends Caller implements PoolRouter {
   }
 }
 
-function addressProblems(addresses: readonly Address[]): string[] {
+function addressProblems(addresses: readonly Address[], given: unknown): string[] {
   if (!Array.isArray(addresses) || addresses.length === 0 || addresses.length > MAX_ENDPOINTS) {
+    const subject = typeof given === "string" ? `${JSON.stringify(given)} is not` : "must be";
     return [
-      `addresses: must be a list of 1 to ${MAX_ENDPOINTS} addresses, or "host:port,host:port"`,
+      `addresses: ${subject} a list of 1 to ${MAX_ENDPOINTS} addresses, or "host:port,host:port"`,
     ];
   }
   if (!addresses.every(isAddress)) {

@@ -40,7 +40,7 @@ export type ServiceClient<S extends Service> = {
 
 const RULES = {
   service: is.matching("a service or its name", (name) => typeof name === "string"),
-  timeoutMs: is.optional(is.integer(1)),
+  timeoutMs: is.optional(is.matching("a number above 0", (ms) => typeof ms === "number" && ms > 0)),
   waitForServer: is.boolean,
   groupId: is.integer(FIRST_GROUP, 2 ** 32 - 1),
 };

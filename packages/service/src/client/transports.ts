@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { definedFields, encodeNothing, errorCodeOf } from "@dt/codec/internal";
-import { RaftClient } from "@dt/raft";
+import { RaftClient, RaftError } from "@dt/raft";
 import {
   type ByteWriter,
   createClient,
@@ -109,7 +109,8 @@ function poolTransport(service: string, pool: RpcPool, timeoutMs: number): Trans
         rpcDefinition(service, [name, ...(method.sharesWith ?? [])]),
         pool,
         {
-          timeoutMs,
+          // In RPC, 0 means no deadline.
+          timeoutMs: timeoutMs === Infinity ? 0 : timeoutMs,
           waitForConnection: true,
           commands,
         },
@@ -153,13 +154,23 @@ function raftTransport(service: string, raft: RaftClient, groupId: number): Tran
   ): Promise<T> => {
     const timeoutMs = given ?? raft.timeoutMs;
     const endMs = performance.now() + timeoutMs;
+    let notFound: unknown;
     for (let leftMs = timeoutMs; ; leftMs = Math.max(RETRY_MS, endMs - performance.now())) {
       try {
         return await call(leftMs);
       } catch (error) {
+        // A later attempt knows only the time that was left for it.
+        if (
+          notFound !== undefined &&
+          error instanceof RaftError &&
+          error.fault.code === "DT_RAFT_NO_LEADER"
+        ) {
+          throw new RaftError({ ...error.fault, timeoutMs }, { cause: error.cause ?? notFound });
+        }
         if (errorCodeOf(error) !== "DT_RAFT_GROUP_NOT_FOUND" || performance.now() >= endMs) {
           throw error;
         }
+        notFound = error;
       }
       await sleep(RETRY_MS);
     }

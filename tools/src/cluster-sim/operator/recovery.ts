@@ -223,7 +223,7 @@ async function recoverOnline(cluster: Cluster, disaster: Disaster): Promise<void
     }
     return cluster.dt(`cluster recover --confirm "${sentence}"`);
   };
-  await cluster.retry("cluster recover", attempt, /a majority is reachable/u);
+  await cluster.retry("cluster recover", attempt, /every group has its majority/u);
 }
 
 async function recoverOffline(cluster: Cluster, disaster: Disaster): Promise<void> {

@@ -168,7 +168,7 @@ export const SCENARIOS: Scenarios = {
       (await cluster.complete("audit --action recover")).stdout,
       /abandoned nodes 4,5; emptied groups 10/u,
     );
-    assert.match((await cluster.dt("cluster recover")).stderr, /a majority is reachable/u);
+    assert.match((await cluster.dt("cluster recover")).stderr, /every group has its majority/u);
 
     lost.forEach((machine) => (machine.mayExitUntilMs = Infinity));
     returns.forEach((each) => each());

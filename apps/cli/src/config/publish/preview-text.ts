@@ -40,7 +40,7 @@ export async function printPreview(
     ...(keptSecrets.length === 0
       ? []
       : [`these secrets keep their values: ${listNames(keptSecrets)}`]),
-    ...(moves.length === 0 ? ["no running instance moves"] : moves),
+    ...(moves.length === 0 ? ["this affects no running instance"] : moves),
     ...warnings.map((warning) => `warning: ${warning}`),
   ];
   await print(stderr, lines.map((line) => `dt: ${line}\n`).join(""));
