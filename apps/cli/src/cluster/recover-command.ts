@@ -98,9 +98,9 @@ async function requireRecovered(
       `group ${unavailable.join(", ")} is unavailable, but this command cannot recover it now, so nothing was changed; dt cluster groups shows why. If its replicas cannot start, use dt log recover --group. If that cannot open any replica, pass the group to --empty`,
     );
   }
-  const named = confirm === undefined ? null : nodesIn(confirm);
+  const named = nodesIn(confirm ?? "");
   const leader = status.nodes.find(({ nodeId }) => nodeId === status.groups[0]?.leaderId);
-  if (named !== null && leader !== undefined) {
+  if (named.length > 0 && leader !== undefined) {
     const { groups } = await raft.status(leader, timeout);
     const config = groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.configuration;
     if (named.every((id) => config?.removed.includes(id))) {
