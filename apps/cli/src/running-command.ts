@@ -5,7 +5,7 @@ import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorCodeOf } from "@dt/codec/internal";
 import { CliError } from "./cli-error.ts";
-import { relaySignals } from "./signal-relay.ts";
+import { relaySignals } from "./signals/signal-relay.ts";
 import type { Terminal } from "./terminal.ts";
 import { startWatchdog } from "./watchdog.ts";
 

@@ -23,7 +23,11 @@ export {
   recordsByNamespace,
   type KeyNode,
 } from "./releases/values/stored-secrets.ts";
-export { describeDenial, describeLeaseDenial, outdatedPermissions } from "./server/denial.ts";
+export {
+  describeDenial,
+  describeLeaseDenial,
+  outdatedPermissions,
+} from "./server/access/denial.ts";
 export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/values/spelled-number.ts";
 export { packValues, unpackValues, type PackedValues } from "./releases/values/stored-values.ts";
 export * from "./releases/values/overriders.ts";

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { KvChannel } from "../src/client/channel.ts";
 import { KvClient } from "../src/client/kv-client.ts";
 import { KvCommand } from "../src/command/numbers.ts";
-import type { KvGuard } from "../src/server/guard.ts";
+import type { KvGuard } from "../src/server/access/guard.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 
 interface Counted {

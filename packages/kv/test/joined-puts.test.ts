@@ -9,7 +9,7 @@ import { encodeBatchPut } from "../src/command/write/batch-put.ts";
 import { decodeJoinedReply } from "../src/command/write/joined-puts.ts";
 import { KvCommand } from "../src/command/numbers.ts";
 import type { KvError } from "../src/errors.ts";
-import type { KvGuard } from "../src/server/guard.ts";
+import type { KvGuard } from "../src/server/access/guard.ts";
 import type { KvServerOptions } from "../src/server/options.ts";
 import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 

@@ -12,10 +12,10 @@ import { EntryKind, KvCommand, TXN_LEVEL, TXN_WORK_LEVEL } from "../src/command/
 import { encodeTxns, type Txn } from "../src/command/txn/txn-request.ts";
 import { decodeTxns } from "../src/command/txn/txn-response.ts";
 import { decodeRevision, encodePut } from "../src/command/write/put.ts";
-import type { KvGuard } from "../src/server/guard.ts";
+import type { KvGuard } from "../src/server/access/guard.ts";
 import { addKvCommands } from "../src/server/kv-commands.ts";
 import type { KvServerOptions } from "../src/server/options.ts";
-import { treeMemory } from "../src/server/tree-memory.ts";
+import { treeMemory } from "../src/server/limits/tree-memory.ts";
 import { KvStateMachine } from "../src/state-machine.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
 import type { Tree } from "../src/store/tree.ts";

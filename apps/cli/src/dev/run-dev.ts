@@ -14,7 +14,7 @@ import { print, type Terminal } from "../terminal.ts";
 import { commandName } from "./command-name.ts";
 import { ControlPort, type ControlResponse } from "./control-port.ts";
 import { DevCommands } from "./dev-commands.ts";
-import { StopSignal } from "../stop-signal.ts";
+import { StopSignal } from "../signals/stop-signal.ts";
 
 export interface DevOptions {
   readonly nodes?: number;

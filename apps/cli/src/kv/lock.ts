@@ -11,7 +11,7 @@ import {
 import { usageError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withLastingTree, type ConnectOptions } from "../client/connect.ts";
-import { StopSignal } from "../stop-signal.ts";
+import { StopSignal } from "../signals/stop-signal.ts";
 import { CliExit } from "../exit-code.ts";
 import type { OutputFormat } from "../output.ts";
 import { GRACE_MS, RunningCommand } from "../running-command.ts";

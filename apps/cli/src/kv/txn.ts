@@ -5,7 +5,7 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { withTree, type WriteOptions } from "../client/connect.ts";
 import { CliExit } from "../exit-code.ts";
-import { readInput } from "../input.ts";
+import { readInput } from "../input/input.ts";
 import { formatJson } from "../output.ts";
 import { print } from "../terminal.ts";
 import { LastHeader } from "./last-header.ts";

@@ -2,7 +2,7 @@ import type { KvChange, KvEvent, WatchOptions } from "@dt/kv";
 import { nodeJson } from "@dt/server/internal";
 import type { CliContext } from "../cli-context.ts";
 import { withLastingStore } from "../client/connect.ts";
-import { StopSignal } from "../stop-signal.ts";
+import { StopSignal } from "../signals/stop-signal.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { keyName, valueText } from "./node-text.ts";

@@ -1,7 +1,7 @@
 import type { CliContext } from "../cli-context.ts";
 import { withStore, type WriteOptions } from "../client/connect.ts";
 import { LastHeader } from "./last-header.ts";
-import { readValue } from "../input.ts";
+import { readValue } from "../input/input.ts";
 import type { KvHeader, CasExpectation } from "@dt/kv";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";

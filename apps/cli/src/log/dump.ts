@@ -5,7 +5,7 @@ import { BatchPutWalk, DIRECTORY_KINDS, EntryKind } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { shortText } from "../kv/node-text.ts";
 import { print } from "../terminal.ts";
-import { readInput } from "../input.ts";
+import { readInput } from "../input/input.ts";
 import { findDataDirectory } from "./data-directory.ts";
 import { payloadDecoder } from "./payload-decoder.ts";
 

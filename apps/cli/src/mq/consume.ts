@@ -13,7 +13,7 @@ import type { ConnectOptions } from "../client/connect.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { formatMessage } from "./format-message.ts";
 import { failOnOutage, reportRetries } from "./report-retries.ts";
-import { StopSignal } from "../stop-signal.ts";
+import { StopSignal } from "../signals/stop-signal.ts";
 import { usageError } from "../cli-error.ts";
 import { withMq } from "./with-mq.ts";
 

@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { isRecord, parseJson } from "@dt/codec/internal";
 import type { Message } from "@dt/mq";
 import { CliError, messageOf } from "../cli-error.ts";
-import type { Line } from "../read-lines.ts";
+import type { Line } from "../input/read-lines.ts";
 
 const BASE64 = /^[\w+/\s-]*={0,2}\s*$/u;
 

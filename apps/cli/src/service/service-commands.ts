@@ -25,7 +25,7 @@ import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { CliExit } from "../exit-code.ts";
 import { isCallError } from "../failure.ts";
 import { formatJson, formatTable, printOutput } from "../output.ts";
-import { StopSignal } from "../stop-signal.ts";
+import { StopSignal } from "../signals/stop-signal.ts";
 import { print, printableLines, warn } from "../terminal.ts";
 import { notes } from "../help-notes.ts";
 

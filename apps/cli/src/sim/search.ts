@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { SeedFocus } from "@dt/raft/testing/internal";
 import type { CliContext } from "../cli-context.ts";
-import { StopSignal } from "../stop-signal.ts";
+import { StopSignal } from "../signals/stop-signal.ts";
 import { CliExit } from "../exit-code.ts";
 import { type Progress, startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";

@@ -1,10 +1,10 @@
 import type { ConfigProblem } from "@dt/cluster";
 import { canonicalOf } from "@dt/kv/internal";
 import { isNode } from "yaml";
-import { checkLines } from "../documents/foreign-lines.ts";
+import { checkLines } from "../documents/text/foreign-lines.ts";
 import { excessOf } from "../documents/input-limits.ts";
-import { parseYaml } from "../documents/parse-yaml.ts";
-import { readYamlDocument } from "../documents/read-yaml.ts";
+import { parseYaml } from "../documents/yaml/parse-yaml.ts";
+import { readYamlDocument } from "../documents/yaml/read-yaml.ts";
 import { startReading } from "../documents/reading.ts";
 import { BLANK, isTreeList, isTreeMap, type Tree } from "../documents/tree.ts";
 

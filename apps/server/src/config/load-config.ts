@@ -1,7 +1,7 @@
 import { dirname, resolve } from "node:path";
 import { ServerError, type ConfigProblem } from "@dt/cluster";
 import { errorCodeOf, messageOf } from "@dt/codec/internal";
-import { decodeText } from "../documents/decode-text.ts";
+import { decodeText } from "../documents/text/decode-text.ts";
 import { readLimitedFile } from "../documents/input-limits.ts";
 import { startReading } from "../documents/reading.ts";
 import { readConfigDocument, type ConfigDocument } from "./config-document.ts";

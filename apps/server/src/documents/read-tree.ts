@@ -1,11 +1,11 @@
 import { keyOfText, leafOf, typedValue, type Scalar } from "@dt/kv/internal";
-import { decodeText, lineAt } from "./decode-text.ts";
-import { checkLines } from "./foreign-lines.ts";
+import { decodeText, lineAt } from "./text/decode-text.ts";
+import { checkLines } from "./text/foreign-lines.ts";
 import { excessOf, TOO_DEEP } from "./input-limits.ts";
-import { describeOddSpace, ODD_SPACE } from "./odd-space.ts";
+import { describeOddSpace, ODD_SPACE } from "./text/odd-space.ts";
 import { overlay } from "./overlay.ts";
 import type { Reading } from "./reading.ts";
-import { readYaml } from "./read-yaml.ts";
+import { readYaml } from "./yaml/read-yaml.ts";
 import type { Tree, TreeMap, MapKey } from "./tree.ts";
 import { messageOf, parseJson } from "@dt/codec/internal";
 import stripJsonComments from "strip-json-comments";
@@ -14,7 +14,7 @@ import { describeRespelled, readNumber } from "./read-number.ts";
 import { readToml } from "./read-toml.ts";
 import type { SourceFormat } from "./source-format.ts";
 import { parseLines } from "dot-properties";
-import { parseEnvLines } from "./env-lines.ts";
+import { parseEnvLines } from "./text/env-lines.ts";
 
 const LINE_BREAK = /\r\n?/gu;
 /** Spring Boot separates the documents of a properties file with this line, unless it is part of a longer comment. */

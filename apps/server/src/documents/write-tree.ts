@@ -1,5 +1,5 @@
 import { escapeUnseen, keyText, plainText } from "@dt/kv/internal";
-import { writeYaml } from "./write-yaml.ts";
+import { writeYaml } from "./yaml/write-yaml.ts";
 import type { TreeFormat } from "./source-format.ts";
 import { tooDeep } from "./too-deep.ts";
 import { toJsonKey, toJsonTag } from "./json-tags.ts";

@@ -2,8 +2,8 @@
 import { Status, type Handler } from "@dt/rpc";
 import { Rejection, rejectionCode } from "../rejection.ts";
 import type { GroupHandle } from "../server/group-handle.ts";
-import { leads } from "../server/disk-space.ts";
-import type { KvGuard } from "../server/guard.ts";
+import { leads } from "../server/limits/disk-space.ts";
+import type { KvGuard } from "../server/access/guard.ts";
 import type { Write, WriteVisitor } from "../server/write-commands.ts";
 import type { QuotaManager } from "./quota-manager.ts";
 import { OperationKind } from "../command/txn/txn-numbers.ts";

@@ -10,7 +10,7 @@ import { Scope } from "../store/query/selection.ts";
 import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { ProposalFilter } from "./proposal-filter.ts";
-import { commonPrefix } from "./txn-access.ts";
+import { commonPrefix } from "./access/txn-access.ts";
 import { writeOf, type TxnWrite, type Write, type WriteVisitor } from "./write-commands.ts";
 
 /** One write of a request. */

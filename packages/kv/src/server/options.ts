@@ -1,6 +1,6 @@
 import { is } from "@dt/codec/internal";
 import { checker } from "../errors.ts";
-import type { KvGuard } from "./guard.ts";
+import type { KvGuard } from "./access/guard.ts";
 
 /** Response limits and access control for one group. All options are optional. Unknown names are rejected. */
 export interface KvServerOptions {

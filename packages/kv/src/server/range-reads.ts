@@ -8,12 +8,12 @@ import { readPage } from "../store/query/range-page.ts";
 import type { Tree } from "../store/tree.ts";
 import type { TreeReader } from "../store/tree-reader.ts";
 import type { Job, Meter } from "../store/work.ts";
-import type { Access } from "./access.ts";
+import type { Access } from "./access/access.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
 import { serveRead, type Read } from "./read-scheduler.ts";
 import { rejectRequest } from "./reject.ts";
-import { allowsSelection } from "./txn-access.ts";
+import { allowsSelection } from "./access/txn-access.ts";
 
 /** Handles reads of keys and ranges at any revision in the history. */
 export function rangeHandler(

@@ -12,7 +12,7 @@ import { checkMkdir } from "../command/write/mkdir.ts";
 import { checkPut } from "../command/write/put.ts";
 import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
-import { ACCESS, type Access } from "./access.ts";
+import { ACCESS, type Access } from "./access/access.ts";
 
 /** An operation of a transaction that changes the tree. */
 export type TxnWrite = Extract<

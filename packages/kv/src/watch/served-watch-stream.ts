@@ -19,9 +19,9 @@ import {
   type WatchFields,
 } from "../command/watch/watch-request.ts";
 import { Rejection, rejectionCode } from "../rejection.ts";
-import { describeDenial, outdatedPermissions } from "../server/denial.ts";
+import { describeDenial, outdatedPermissions } from "../server/access/denial.ts";
 import type { GroupHandle } from "../server/group-handle.ts";
-import type { KvGuard } from "../server/guard.ts";
+import type { KvGuard } from "../server/access/guard.ts";
 import { keyText } from "../store/byte-key.ts";
 import { isUnchangedBeforeFloor } from "../store/history/unchanged-keys.ts";
 import type { Tree } from "../store/tree.ts";

@@ -22,7 +22,7 @@ import type { CliContext } from "../../cli-context.ts";
 import { usageError } from "../../cli-error.ts";
 import { CliExit } from "../../exit-code.ts";
 import { RunningCommand } from "../../running-command.ts";
-import { relaySignals } from "../../signal-relay.ts";
+import { relaySignals } from "../../signals/signal-relay.ts";
 import { warn, type Terminal } from "../../terminal.ts";
 import {
   followRelease,

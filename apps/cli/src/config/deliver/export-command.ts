@@ -5,8 +5,8 @@ import type { CliContext } from "../../cli-context.ts";
 import { usageError } from "../../cli-error.ts";
 import { trimKey } from "../../kv/trim-key.ts";
 import { RunningCommand } from "../../running-command.ts";
-import { relaySignals } from "../../signal-relay.ts";
-import { StopSignal } from "../../stop-signal.ts";
+import { relaySignals } from "../../signals/signal-relay.ts";
+import { StopSignal } from "../../signals/stop-signal.ts";
 import { print, printable, warn, type Terminal } from "../../terminal.ts";
 import {
   followRelease,

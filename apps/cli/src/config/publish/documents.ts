@@ -20,7 +20,7 @@ import {
   readSources,
   type SourceOptions,
   type Sources,
-} from "../../read-documents.ts";
+} from "../../input/read-documents.ts";
 import { listNames } from "./preview-text.ts";
 import { ifDenied, readReleases } from "../with-releases.ts";
 

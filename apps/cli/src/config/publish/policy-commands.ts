@@ -4,7 +4,7 @@ import { readTree, startReading, formatOfFile, writeTree } from "@dt/server/inte
 import type { CliContext } from "../../cli-context.ts";
 import { fileError, usageError } from "../../cli-error.ts";
 import type { ConnectOptions } from "../../client/connect.ts";
-import { readInput } from "../../input.ts";
+import { readInput } from "../../input/input.ts";
 import { trimKey } from "../../kv/trim-key.ts";
 import { formatJson, type OutputFormat, printOutput } from "../../output.ts";
 import { print, printable, warn, type Terminal } from "../../terminal.ts";

@@ -5,9 +5,9 @@ import { Parameters } from "../parameters.ts";
 import type { HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
-import { matchesProfiles, PROFILE_OPERATOR } from "../../documents/profile-expression.ts";
-import { ON_PROFILE, sourceOf } from "../../documents/spring-order.ts";
-import { splitsOf } from "../../documents/spring-profiles.ts";
+import { matchesProfiles, PROFILE_OPERATOR } from "../../documents/spring/profile-expression.ts";
+import { ON_PROFILE, sourceOf } from "../../documents/spring/spring-order.ts";
+import { splitsOf } from "../../documents/spring/spring-profiles.ts";
 import { exactJson } from "./nested-formats.ts";
 import {
   noQuorum,

@@ -1,6 +1,6 @@
 import type { StoredValues } from "@dt/kv";
 import { canonicalOf, propertyOf } from "@dt/kv/internal";
-import { ON_PROFILE } from "../../documents/spring-order.ts";
+import { ON_PROFILE } from "../../documents/spring/spring-order.ts";
 import type { Document } from "./document.ts";
 import { propertiesOf } from "./flat-formats.ts";
 

@@ -7,7 +7,7 @@ import { joinDocuments, readTrees } from "../../../documents/read-tree.ts";
 import { startReading, type Reading } from "../../../documents/reading.ts";
 import { toValues } from "../../../documents/release-values.ts";
 import { formatOfFile, type TreeFormat } from "../../../documents/source-format.ts";
-import { byProfile } from "../../../documents/spring-profiles.ts";
+import { byProfile } from "../../../documents/spring/spring-profiles.ts";
 import { isTreeList, isTreeMap } from "../../../documents/tree.ts";
 import { writeTree } from "../../../documents/write-tree.ts";
 

@@ -1,8 +1,8 @@
 import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
 import { MAX_INPUT_BYTES, TOO_LARGE } from "@dt/server/internal";
-import { usageError, fileError } from "./cli-error.ts";
-import type { Terminal } from "./terminal.ts";
+import { usageError, fileError } from "../cli-error.ts";
+import type { Terminal } from "../terminal.ts";
 
 const STDIN = "-";
 

@@ -2,8 +2,8 @@ import { SHARED } from "@dt/kv/internal";
 import { basename } from "node:path";
 import { matchesProfiles, PROFILE_OPERATOR } from "./profile-expression.ts";
 import { ON_PROFILE, type SpringDocument } from "./spring-order.ts";
-import type { Reading } from "./reading.ts";
-import { BLANK, isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
+import type { Reading } from "../reading.ts";
+import { BLANK, isTreeList, isTreeMap, type MapKey, type Tree } from "../tree.ts";
 
 /** Assigns the documents of the files to applications and profiles. */
 export type Grouping = (

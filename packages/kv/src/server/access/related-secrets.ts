@@ -2,14 +2,14 @@
 // related namespaces, but neither their values nor their schemas.
 import { failRequest, type ReadWaiter } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { encodeRelatedSecrets } from "../command/read/related-secrets.ts";
-import { Rejection } from "../rejection.ts";
-import { namespaceOfPolicy } from "../releases/records/release-keys.ts";
-import { marksIn, relatedPolicies } from "../releases/values/profile-secrets.ts";
-import { toByteKey } from "../store/byte-key.ts";
-import { ValueNode } from "../store/node.ts";
-import type { Tree } from "../store/tree.ts";
-import { rejectRequest } from "./reject.ts";
+import { encodeRelatedSecrets } from "../../command/read/related-secrets.ts";
+import { Rejection } from "../../rejection.ts";
+import { namespaceOfPolicy } from "../../releases/records/release-keys.ts";
+import { marksIn, relatedPolicies } from "../../releases/values/profile-secrets.ts";
+import { toByteKey } from "../../store/byte-key.ts";
+import { ValueNode } from "../../store/node.ts";
+import type { Tree } from "../../store/tree.ts";
+import { rejectRequest } from "../reject.ts";
 
 /** Returns the read that responds to the request, or null after rejecting it. */
 export function readRelatedSecrets(

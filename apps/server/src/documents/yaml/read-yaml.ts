@@ -12,11 +12,11 @@ import {
   type Node,
   type Scalar as YamlScalar,
 } from "yaml";
-import { MAX_LEAVES, TOO_MANY_LEAVES } from "./input-limits.ts";
+import { MAX_LEAVES, TOO_MANY_LEAVES } from "../input-limits.ts";
 import { parseYaml } from "./parse-yaml.ts";
-import type { Reading } from "./reading.ts";
-import { readInexact, readNumber } from "./read-number.ts";
-import { BLANK, isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
+import type { Reading } from "../reading.ts";
+import { readInexact, readNumber } from "../read-number.ts";
+import { BLANK, isTreeList, isTreeMap, type MapKey, type Tree } from "../tree.ts";
 
 const STRING_TAG = "tag:yaml.org,2002:str";
 /** The special words of YAML 1.2. */

@@ -1,5 +1,5 @@
 import { getBOMEncoding, MAX_INPUT_BYTES, TOO_LARGE } from "@dt/server/internal";
-import { usageError } from "./cli-error.ts";
+import { usageError } from "../cli-error.ts";
 
 /** A line of the input, without its line ending and byte order mark. */
 export interface Line {

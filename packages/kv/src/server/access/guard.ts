@@ -1,5 +1,5 @@
 import type { IncomingRequest } from "@dt/rpc";
-import type { KvQuota } from "../quota/quota.ts";
+import type { KvQuota } from "../../quota/quota.ts";
 
 /** A permission on a key and everything below it. */
 export type KvPermission = "read" | "write";

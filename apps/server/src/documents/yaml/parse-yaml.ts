@@ -9,9 +9,9 @@ import {
   type CST,
   type Document,
 } from "yaml";
-import { MAX_DEPTH, TOO_DEEP } from "./input-limits.ts";
-import { describeOddSpace, ODD_SPACE } from "./odd-space.ts";
-import type { Reading } from "./reading.ts";
+import { MAX_DEPTH, TOO_DEEP } from "../input-limits.ts";
+import { describeOddSpace, ODD_SPACE } from "../text/odd-space.ts";
+import type { Reading } from "../reading.ts";
 
 /** The syntax of a YAML file. */
 export interface ParsedYaml {

@@ -1,6 +1,6 @@
 import { isAscii, isUtf8 } from "node:buffer";
 import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
-import type { Reading } from "./reading.ts";
+import type { Reading } from "../reading.ts";
 
 /** Decodes a file by its byte order mark, or else by `reading.encoding`. Reports a problem and returns null if it is not such text. */
 export function decodeText(bytes: Uint8Array, { encoding, problems }: Reading): string | null {

@@ -1,18 +1,18 @@
 // Hot path: per write. Bench: bench/handlers.bench.ts. No closures, no promises.
 import { RaftError, type Proposal } from "@dt/raft";
-import { OperationKind } from "../command/txn/txn-numbers.ts";
-import type { BatchPutWalk } from "../command/write/batch-put.ts";
-import { Rejection } from "../rejection.ts";
-import type { KvResult } from "../state-machine.ts";
-import { SLASH } from "../store/byte-key.ts";
-import { DIRECTORY_BYTES, LEASE_OBJECT_BYTES, VALUE_BYTES, type Tree } from "../store/tree.ts";
+import { OperationKind } from "../../command/txn/txn-numbers.ts";
+import type { BatchPutWalk } from "../../command/write/batch-put.ts";
+import { Rejection } from "../../rejection.ts";
+import type { KvResult } from "../../state-machine.ts";
+import { SLASH } from "../../store/byte-key.ts";
+import { DIRECTORY_BYTES, LEASE_OBJECT_BYTES, VALUE_BYTES, type Tree } from "../../store/tree.ts";
 import { leads } from "./disk-space.ts";
-import type { GroupHandle } from "./group-handle.ts";
+import type { GroupHandle } from "../group-handle.ts";
 import { Growth, growthOf } from "./growth.ts";
-import type { RequestProposal } from "./observed-writes.ts";
-import { ProposalFilter } from "./proposal-filter.ts";
+import type { RequestProposal } from "../observed-writes.ts";
+import { ProposalFilter } from "../proposal-filter.ts";
 import { treeMemory } from "./tree-memory.ts";
-import { writeOf, type TxnWrite, type Write, type WriteVisitor } from "./write-commands.ts";
+import { writeOf, type TxnWrite, type Write, type WriteVisitor } from "../write-commands.ts";
 
 /** The minimum time between two searches for stopped groups. */
 const SWEEP_MS = 100;

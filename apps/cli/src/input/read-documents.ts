@@ -18,9 +18,9 @@ import {
   type Tree,
   type TreeProblem,
 } from "@dt/server/internal";
-import { CliError, fileError } from "./cli-error.ts";
+import { CliError, fileError } from "../cli-error.ts";
 import { readFiles } from "./input.ts";
-import { printable, warn, type Terminal } from "./terminal.ts";
+import { printable, warn, type Terminal } from "../terminal.ts";
 
 export interface SourceOptions {
   /** The format of every file. Default: inferred from each file's name, or else YAML. */

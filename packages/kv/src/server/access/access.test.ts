@@ -1,12 +1,12 @@
 import type { IncomingRequest } from "@dt/rpc";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { openLink, type Link } from "../../test/direct-channel.ts";
-import { HeldGroup } from "../../test/held-group.ts";
-import { KvClient } from "../client/kv-client.ts";
-import { KvStateMachine } from "../state-machine.ts";
-import type { KvQuota } from "../quota/quota.ts";
+import { openLink, type Link } from "../../../test/direct-channel.ts";
+import { HeldGroup } from "../../../test/held-group.ts";
+import { KvClient } from "../../client/kv-client.ts";
+import { KvStateMachine } from "../../state-machine.ts";
+import type { KvQuota } from "../../quota/quota.ts";
 import type { KvGuard, KvPermission } from "./guard.ts";
-import { addKvCommands } from "./kv-commands.ts";
+import { addKvCommands } from "../kv-commands.ts";
 
 /** Allows keys below `open` and records every check. */
 class OneDirectory implements KvGuard {

@@ -1,19 +1,19 @@
 // Hot path with a guard: per request.
 import type { Handler, IncomingRequest } from "@dt/rpc";
-import { checkBatchGet, forEachBatchKey } from "../command/read/batch-get.ts";
-import { BatchPutWalk } from "../command/write/batch-put.ts";
-import { readCas } from "../command/write/cas.ts";
-import { deleteKeyStart } from "../command/write/delete.ts";
-import { GET_FLAGS_BYTES } from "../command/read/get.ts";
-import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
-import { readList } from "../command/read/list.ts";
-import { FLAG_STALE } from "../command/numbers.ts";
-import { Rejection } from "../rejection.ts";
-import { keyStart, keyText } from "../store/byte-key.ts";
-import type { KeyRules } from "../store/key-rules.ts";
+import { checkBatchGet, forEachBatchKey } from "../../command/read/batch-get.ts";
+import { BatchPutWalk } from "../../command/write/batch-put.ts";
+import { readCas } from "../../command/write/cas.ts";
+import { deleteKeyStart } from "../../command/write/delete.ts";
+import { GET_FLAGS_BYTES } from "../../command/read/get.ts";
+import { KEY_LENGTH_BYTES, keyFieldEnd } from "../../command/key-field.ts";
+import { readList } from "../../command/read/list.ts";
+import { FLAG_STALE } from "../../command/numbers.ts";
+import { Rejection } from "../../rejection.ts";
+import { keyStart, keyText } from "../../store/byte-key.ts";
+import type { KeyRules } from "../../store/key-rules.ts";
 import { describeDenial, outdatedPermissions } from "./denial.ts";
 import type { KvGuard, KvPermission } from "./guard.ts";
-import { rejectRequest } from "./reject.ts";
+import { rejectRequest } from "../reject.ts";
 import { allowsTxns } from "./txn-access.ts";
 
 /**

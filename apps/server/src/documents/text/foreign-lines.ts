@@ -1,7 +1,7 @@
 // Lines that other tools leave in a file. A properties file would store them as keys, and a quoted value would include them.
 import { lineAt } from "./decode-text.ts";
-import type { Reading } from "./reading.ts";
-import type { SourceFormat } from "./source-format.ts";
+import type { Reading } from "../reading.ts";
+import type { SourceFormat } from "../source-format.ts";
 
 const CONFLICT = /^(?:<{7}|>{7}|\|{7})(?: |$)/mu;
 /** In a value of several lines, this is more likely the underline of a heading. Only the other markers prove a conflict there. */

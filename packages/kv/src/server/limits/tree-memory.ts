@@ -1,10 +1,10 @@
 import { getHeapStatistics } from "node:v8";
 import { memoryBudget, Reservation } from "@dt/rpc/internal";
 import { memoryLimitBytes } from "@dt/rpc/memory-limit/internal";
-import { checker } from "../errors.ts";
-import { hasDefaultLimits } from "../store/history/history-limits.ts";
-import type { Tree } from "../store/tree.ts";
-import type { GroupHandle } from "./group-handle.ts";
+import { checker } from "../../errors.ts";
+import { hasDefaultLimits } from "../../store/history/history-limits.ts";
+import type { Tree } from "../../store/tree.ts";
+import type { GroupHandle } from "../group-handle.ts";
 
 /** The share of the container's or machine's memory that trees may use by default. */
 const MEMORY_SHARE = 2 / 5;

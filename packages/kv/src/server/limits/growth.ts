@@ -1,10 +1,10 @@
-import { OperationKind, PutFlag } from "../command/txn/txn-numbers.ts";
-import type { BatchPutWalk } from "../command/write/batch-put.ts";
-import { keyStart } from "../store/byte-key.ts";
-import type { Node } from "../store/node.ts";
-import { hasLease } from "../store/record.ts";
-import type { Tree } from "../store/tree.ts";
-import type { TxnWrite, Write, WriteVisitor } from "./write-commands.ts";
+import { OperationKind, PutFlag } from "../../command/txn/txn-numbers.ts";
+import type { BatchPutWalk } from "../../command/write/batch-put.ts";
+import { keyStart } from "../../store/byte-key.ts";
+import type { Node } from "../../store/node.ts";
+import { hasLease } from "../../store/record.ts";
+import type { Tree } from "../../store/tree.ts";
+import type { TxnWrite, Write, WriteVisitor } from "../write-commands.ts";
 
 /** What a write adds to a tree: nothing, only leases and their small keys, or other data. */
 export const Growth = { none: 0, leases: 1, data: 2 } as const;

@@ -1,5 +1,5 @@
 import { ServiceError, Status, type AuthIdentity } from "@dt/rpc";
-import { quote } from "../client/describe-argument.ts";
+import { quote } from "../../client/describe-argument.ts";
 
 /** Says which permission a user lacks on a key, or with `isPrefix` on every key that starts with it. */
 export function describeDenial(

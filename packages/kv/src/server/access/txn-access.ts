@@ -1,9 +1,9 @@
 import type { IncomingRequest } from "@dt/rpc";
-import { readTxns, type OperationFields, type TxnFields } from "../command/txn/txn-fields.ts";
-import { OperationKind } from "../command/txn/txn-numbers.ts";
-import { keyText, type ByteKey } from "../store/byte-key.ts";
-import type { KeyRules } from "../store/key-rules.ts";
-import { Scope, type Selection } from "../store/query/selection.ts";
+import { readTxns, type OperationFields, type TxnFields } from "../../command/txn/txn-fields.ts";
+import { OperationKind } from "../../command/txn/txn-numbers.ts";
+import { keyText, type ByteKey } from "../../store/byte-key.ts";
+import type { KeyRules } from "../../store/key-rules.ts";
+import { Scope, type Selection } from "../../store/query/selection.ts";
 import type { KvGuard, KvPermission } from "./guard.ts";
 
 type Allows = (permission: KvPermission, key: ByteKey, isPrefix: boolean) => boolean;

@@ -1,4 +1,4 @@
-import type { Reading } from "./reading.ts";
+import type { Reading } from "../reading.ts";
 
 const NAME = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=/u;
 const BLANK = /^[ \t]*(?:#.*)?$/u;

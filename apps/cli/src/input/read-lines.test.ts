@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
-import { parseMessage } from "./mq/parse-message.ts";
+import { parseMessage } from "../mq/parse-message.ts";
 import { readLines } from "./read-lines.ts";
 
 // In UTF-16, the bytes of a newline span the two characters after "b".

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { Document, Scalar, visit, type ScalarTag } from "yaml";
-import { BLANK, type Tree } from "./tree.ts";
+import { BLANK, type Tree } from "../tree.ts";
 
 /* The following patterns match strings that some YAML version or common parser reads as another type. */
 

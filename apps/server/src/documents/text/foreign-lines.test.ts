@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { readTree } from "./read-tree.ts";
-import { startReading } from "./reading.ts";
-import type { SourceFormat } from "./source-format.ts";
+import { readTree } from "../read-tree.ts";
+import { startReading } from "../reading.ts";
+import type { SourceFormat } from "../source-format.ts";
 
 function problemsOf(format: SourceFormat, text: string): string {
   const reading = startReading();

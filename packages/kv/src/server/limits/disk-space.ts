@@ -1,10 +1,10 @@
 // Hot path: per write.
 import { failRequest, RaftError } from "@dt/raft";
 import type { Handler } from "@dt/rpc";
-import { OperationKind } from "../command/txn/txn-numbers.ts";
-import type { KeyRules } from "../store/key-rules.ts";
-import type { GroupHandle } from "./group-handle.ts";
-import type { Write, WriteVisitor } from "./write-commands.ts";
+import { OperationKind } from "../../command/txn/txn-numbers.ts";
+import type { KeyRules } from "../../store/key-rules.ts";
+import type { GroupHandle } from "../group-handle.ts";
+import type { Write, WriteVisitor } from "../write-commands.ts";
 
 /**
  * Wraps the handler of a write. While `hasSpace` returns false, the leader rejects

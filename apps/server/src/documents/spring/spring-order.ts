@@ -2,8 +2,8 @@
 // that override it.
 import type { StoredValues } from "@dt/kv";
 import { propertyOf, SHARED, unitOf, withOverriders } from "@dt/kv/internal";
-import { flattenTree } from "./flatten-tree.ts";
-import type { Tree } from "./tree.ts";
+import { flattenTree } from "../flatten-tree.ts";
+import type { Tree } from "../tree.ts";
 
 /** One document of a file, and the namespace that it is published in. */
 export interface SpringDocument {
