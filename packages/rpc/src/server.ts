@@ -145,6 +145,7 @@ export class RpcServer {
   /**
    * Starts listening, and resolves with the bound address. Port 0 picks a free port. A stale Unix socket file is
    * replaced. Rejects with DT_RPC_LISTEN, also if the server is closed in the meantime. A server can listen only once.
+   * The host is required: `"::"` or `"0.0.0.0"` selects all interfaces.
    *
    * Workers of `node:cluster` share the address, as with `node:net`. With `exclusive`, it belongs to this process alone.
    */

@@ -137,6 +137,13 @@ test("a port in use is reported with its code", async () => {
   await other.close();
 });
 
+test.for([undefined, ""])("the host %j does not mean all interfaces", async (host) => {
+  await using server = new RpcServer();
+  // No system can bind this port, so the test opens nothing even if the check is lost.
+  const error = await failureOf(server.listen({ host: host as string, port: 65_536 }));
+  expect(error).toMatchObject({ code: "DT_RPC_OPTIONS" });
+});
+
 describe("closing a client", () => {
   test("with a drain time waits for its calls", async () => {
     const { server, client } = await startPair();

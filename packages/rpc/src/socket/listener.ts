@@ -9,10 +9,18 @@ import { isAddressInUse, isRefused, listenError } from "./socket-error.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Address } from "../handshake/peer.ts";
 
+/** Without a host, Node would listen on all interfaces. */
 const ADDRESS = is.matching(
   "{ host, port } or { path }",
-  (value: object) => is.object(value, "", []) && ("port" in value || "path" in value),
+  (value: { readonly host?: unknown }) =>
+    is.object(value, "", []) &&
+    ("port" in value ? typeof value.host === "string" && value.host !== "" : "path" in value),
 );
+
+/** Throws DT_RPC_OPTIONS. */
+export function checkListenAddress(address: Address): void {
+  checker.check({ address }, { address: ADDRESS });
+}
 
 /** A listening socket. */
 export class Listener {
@@ -51,7 +59,7 @@ export class Listener {
 
   /** Resolves with the bound address. Rejects with DT_RPC_LISTEN. */
   async listen(address: Address): Promise<Address> {
-    checker.check({ address }, { address: ADDRESS });
+    checkListenAddress(address);
     try {
       return await this.#bind(address);
     } catch (error) {

@@ -5,6 +5,7 @@ import {
   type Server as TlsServer,
   type TlsOptions,
 } from "node:tls";
+import { checkListenAddress } from "./listener.ts";
 
 /** Detects clients that disappeared without closing the connection. */
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
@@ -39,11 +40,12 @@ export abstract class PortListener {
   }
 
   /**
-   * Starts listening and resolves with the port. Rejects with the system error. Workers of `node:cluster` share the
+   * Starts listening and resolves with the port. Rejects with the system error, or with DT_RPC_OPTIONS without a host. Workers of `node:cluster` share the
    * port unless it is `exclusive`, which a port that serves one node must be.
    */
   listen(host: string, port: number, options: { exclusive?: boolean } = {}): Promise<number> {
     return new Promise((resolve, reject) => {
+      checkListenAddress({ host, port });
       this.#server.once("error", reject);
       this.#server.listen({ host, port, exclusive: options.exclusive }, () => {
         this.#server.off("error", reject);
