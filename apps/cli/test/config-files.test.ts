@@ -183,13 +183,43 @@ pool: 5
     expect(await spring("alone/default")).toEqual({ a: "local" });
   });
 
-  it("names the keys in which YAML overrides a properties file of the same name", async () => {
-    const { stderr } = await publish("twins", {
+  it("lets YAML override a properties file of the same name only on request", async () => {
+    const { code, stderr } = await publish("twins", {
       "a.properties": "port=1",
       "application.properties": "db.pool=1\nname=a",
-      "application.yml": "db: {pool: 2}\nport: 2",
+      "application.yml": "db: {pool: 2}\nport: 2\nname: a",
     });
-    expect(stderr).toContain("Spring does the opposite: db.pool (twins/application.yml)\n");
+    expect([code, stderr.match(/\S+: \S+ would override \S+/gu)]).toEqual([
+      2,
+      ["db.pool: twins/application.yml would override twins/application.properties,"],
+    ]);
+    for (const [extension, pool] of Object.entries({ properties: "1", yml: "2" })) {
+      await config(`publish twins --from twins --from twins/application.${extension}`);
+      const served = (await spring("twins/default")) as Record<string, unknown>;
+      expect(String(served["db.pool"])).toBe(pool);
+    }
+  });
+
+  it("rejects layers that give two spellings of a property different values", async () => {
+    write("relaxed", {
+      "pool.yml": "db: {max-size: 1, min-size: 1, all-hosts: [a, b]}\nlog: {a.Cart: info}",
+      "pool.properties": "db.maxSize=2\ndb.minSize=1\ndb.allHosts[0]=a\nlog.a.cart=warn",
+    });
+    for (const line of [
+      "import relaxed",
+      "publish pool --from relaxed/pool.yml --from relaxed/pool.properties",
+    ]) {
+      const { code, stderr } = await config(line);
+      expect([code, stderr.match(/\S+(?=, so neither)/gu)?.toSorted()]).toEqual([
+        2,
+        ["db.all-hosts", "db.max-size"],
+      ]);
+    }
+    await expect(spring("pool/default")).rejects.toThrow("404");
+    // Spring itself ranks the sources of two namespaces.
+    await config("publish ranked --from -", "other: 1");
+    const files = { "application.yml": "max-size: 1", "application-prod.yml": "maxSize: 2" };
+    expect((await publish("ranked", files)).code).toBe(0);
   });
 
   it("serves an imported file for every application and profile that its name can mean", async () => {

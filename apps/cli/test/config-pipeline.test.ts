@@ -276,6 +276,26 @@ it("needs no rollback after a rolling publish that made no release", async () =>
   expect(await valuesOf("unwatched")).toEqual({ pool: "2" });
 });
 
+it("takes back a release that has passed its rollout only by number", async () => {
+  await must("draft passed pool=1", "publish passed");
+  await using _settings = await connectSettings(cluster.endpoints, {
+    namespace: "passed",
+    schema: z.object({ pool: z.number() }),
+    instance: { id: "one" },
+  });
+  await expect.poll(async () => (await config("who passed")).stdout).toContain("one");
+  await must("draft passed pool=2", "publish passed --rolling --healthy-for 1ms");
+  const publish = `publish passed --from ${file("passed.yaml", "pool: [")} --rolling`;
+  expect((await config(publish)).code).not.toBe(CliExit.ok);
+  expect(await config("rollback passed --yes")).toMatchObject({
+    code: CliExit.usage,
+    stderr: expect.stringContaining("pass the release number 1"),
+  });
+  expect(await valuesOf("passed")).toEqual({ pool: "2" });
+  await must("rollback passed --dry-run", "rollback passed 1");
+  expect(await valuesOf("passed")).toEqual({ pool: "1" });
+});
+
 it.for(["automatically", "by hand"])(
   "does not go further back after a rollout was taken back %s",
   async (how) => {

@@ -85,7 +85,7 @@ const COMMANDS: [line: string, running: string, failed: string, done: string, wa
     ["promote source @", "4", "4", "3", SAME_VALUES],
     ["promote source @ --percent 1", "2 4", "2 4", "3", RETURN],
     ["promote source @ --healthy-for 1h --detach", "2 3*", "2 4*", "3"],
-    ["rollback @", "2", "2", "2", "release 2 replaces it"],
+    ["rollback @", "2", "2", "3", "release 2 replaces it"],
     ["rollback @ 1", "1", "1", "1", "release 1 replaces it"],
     ["rollback @ 3", "3", "3", "3", TO_ALL],
     ["canary @ 1 --label zone=lab", "2 1", "2 1", "3 1", RETURN],

@@ -34,13 +34,13 @@ export {
   formatOfFile,
   isSettingsFile,
 } from "./documents/source-format.ts";
-export { sourceOf, SpringOrder, type SpringDocument } from "./documents/spring/spring-order.ts";
 export {
-  type Grouping,
-  byApplication,
-  byProfile,
+  sourceOf,
+  SpringOrder,
   stemOf,
-} from "./documents/spring/spring-profiles.ts";
+  type SpringDocument,
+} from "./documents/spring/spring-order.ts";
+export { type Grouping, byApplication, byProfile } from "./documents/spring/spring-profiles.ts";
 export { type Tree, type TreeProblem, countLeaves } from "./documents/tree.ts";
 export { TREE_FORMATS, type TreeFormat } from "./documents/source-format.ts";
 export { writeTree } from "./documents/write-tree.ts";

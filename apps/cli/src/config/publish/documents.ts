@@ -9,6 +9,7 @@ import {
   toValues,
   type Grouping,
   type SpringDocument,
+  type TreeProblem,
 } from "@dt/server/internal";
 import type { CliContext } from "../../cli-context.ts";
 import { CliError, usageError } from "../../cli-error.ts";
@@ -38,6 +39,8 @@ export interface Documents {
   readonly common: Part;
   readonly profiles: ReadonlyMap<string, Part>;
   readonly notes: readonly string[];
+  /** See `SpringOrder.conflicts`. They depend on the layout, so `checkConflicts` reports them once that is chosen. */
+  readonly conflicts: readonly TreeProblem[];
 }
 
 export interface DocumentOptions extends SourceOptions, ConnectOptions {
@@ -73,6 +76,7 @@ export async function readDocuments(
     const choice = await chooseLayout(context, namespace, current, documents, merged, options);
     documents = choice === "split" ? documents : merged;
   }
+  checkConflicts(sources, documents);
   const { common, profiles, notes } = documents;
   const names = profilesIn(() => read(true))?.filter((name) => !profiles.has(name));
   printNotes(context.terminal, notes);
@@ -86,6 +90,18 @@ export async function readDocuments(
     printNotes(context.terminal, [`warning: the profiles are merged${why}; ${CHOICE}; ${effect}`]);
   }
   return { ...documents, common: { ...common, mergedProfiles: isGuess ? undefined : names } };
+}
+
+/** Throws DT_CLI_TREE if the files leave it open which of two values wins. */
+export function checkConflicts(sources: Sources, documents: Documents | undefined): void {
+  const problems = documents?.conflicts ?? [];
+  if (problems.length > 0) {
+    throw new CliError({ code: "DT_CLI_TREE", subject: subjectOf(sources), problems });
+  }
+}
+
+function subjectOf({ paths }: Sources): string {
+  return `${paths.join(", ")} cannot be published`;
 }
 
 /** Returns undefined for files that can only be merged, such as those with an invalid condition. */
@@ -107,7 +123,7 @@ export function toApplications(
   grouping: Grouping | null,
   named?: readonly string[],
 ): Map<string, Documents> {
-  const subject = `${sources.paths.join(", ")} cannot be published`;
+  const subject = subjectOf(sources);
   const typed = { ...options, keepsTypes: true };
   const { groups, documents, notes, isEmpty } = groupSources(sources, "", subject, typed, grouping);
   if (isEmpty) {
@@ -115,12 +131,7 @@ export function toApplications(
     throw new CliError({ code: "DT_CLI_TREE", subject, problems });
   }
   const order = new SpringOrder(documents);
-  if (order.reversed.size > 0) {
-    const keys = listNames([...order.reversed]);
-    notes.push(
-      `warning: YAML overrides the .properties file, but Spring does the opposite: ${keys}`,
-    );
-  }
+  const conflicts = order.conflicts(sources.paths);
   const applications = new Map<string, Documents>();
   for (const [application, all] of Map.groupBy(documents, (each) => each.application)) {
     const profiles = new Map<string, Part>();
@@ -138,7 +149,7 @@ export function toApplications(
     }
     const common = profiles.get("") ?? { values: new Map() };
     profiles.delete("");
-    applications.set(application, { common, profiles, notes });
+    applications.set(application, { common, profiles, notes, conflicts });
   }
   return applications;
 }

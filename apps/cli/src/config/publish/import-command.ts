@@ -8,7 +8,7 @@ import { readFiles } from "../../input/input.ts";
 import { trimKey } from "../../kv/trim-key.ts";
 import { printNotes, type Sources } from "../../input/read-documents.ts";
 import type { Terminal } from "../../terminal.ts";
-import { toApplications, type Documents } from "./documents.ts";
+import { checkConflicts, toApplications, type Documents } from "./documents.ts";
 import { listNames } from "./preview-text.ts";
 import { planDocuments, publishPlans, type NoteOptions, type Plan } from "./publish-command.ts";
 
@@ -46,6 +46,7 @@ export async function importRepository(
     );
   const applications = read([...read([]).values()].flatMap(({ profiles }) => [...profiles.keys()]));
   const [first] = applications.values();
+  checkConflicts(sources, first);
   printNotes(terminal, [...(first?.notes ?? []), ...unsupportedIn(applications)]);
   printNotes(terminal, ambiguousIn(applications));
   const prefix = options.prefix === undefined ? "" : `${trimKey(options.prefix)}/`;

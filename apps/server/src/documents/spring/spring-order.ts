@@ -1,9 +1,12 @@
 // Spring ranks documents, while `/v1/spring` ranks namespaces. Where the two orders can differ, a value is marked with the namespaces
 // that override it.
+import { basename } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { StoredValues } from "@dt/kv";
 import { propertyOf, SHARED, unitOf, withOverriders } from "@dt/kv/internal";
 import { flattenTree } from "../flatten-tree.ts";
-import type { Tree } from "../tree.ts";
+import { toValues } from "../release-values.ts";
+import type { MapKey, Tree, TreeProblem } from "../tree.ts";
 
 /** One document of a file, and the namespace that it is published in. */
 export interface SpringDocument {
@@ -19,6 +22,8 @@ export interface SpringDocument {
 /** The condition of a document. Each source with an expression or the condition `default` keeps its own. */
 export const ON_PROFILE = "spring.config.activate.on-profile";
 
+const SPRING_FILE = /^(.+)\.(?:ya?ml|properties)$/iu;
+
 export function sourceOf({
   application,
   profile,
@@ -26,15 +31,21 @@ export function sourceOf({
   return profile === "" ? application : `${application}/${profile}`;
 }
 
+/** What one document says about a property or a list. */
+interface Definition {
+  readonly document: SpringDocument;
+  /** The last key of each property. */
+  readonly keys: Map<string, string>;
+  /** The value of each list item, or the only value. */
+  readonly values: Map<string, string>;
+  /** The definition that this one overrides in the `.properties` file of the same name. */
+  readonly twin: Definition | undefined;
+}
+
 /** The documents of some applications in the order in which Spring applies them. */
 export class SpringOrder {
-  /** The properties for which a YAML file overrides the `.properties` file of the same name. Spring does the opposite. */
-  readonly reversed: Set<string> = new Set();
-  /** For each unit, the last document of each source that defines it, in Spring's order, with the last key of each property. */
-  readonly #last = new Map<
-    string,
-    Map<string, { document: SpringDocument; keys: Map<string, string> }>
-  >();
+  /** For each unit, the last definition in each source, in Spring's order. */
+  readonly #last = new Map<string, Map<string, Definition>>();
 
   /** Documents of equal rank must be in the order of their files. */
   constructor(documents: readonly SpringDocument[]) {
@@ -42,21 +53,55 @@ export class SpringOrder {
       (fileProfile === "" ? 0 : 2) + (application === SHARED ? 0 : 1);
     for (const document of documents.toSorted((a, b) => rank(a) - rank(b))) {
       const source = sourceOf(document);
-      const twin = document.file.replace(/\.ya?ml$/iu, ".properties");
-      for (const { key } of flattenTree(document.tree, "", [])) {
+      for (const [key, value] of toValues(flattenTree(document.tree, "", []))) {
         const property = propertyOf(key);
-        const sources = this.#last.get(unitOf(property)) ?? new Map();
-        this.#last.set(unitOf(property), sources);
-        if (sources.get(source)?.document !== document) {
-          if (twin !== document.file && sources.get(source)?.document.file === twin) {
-            this.reversed.add(`${unitOf(property)} (${document.file})`);
-          }
+        const unit = unitOf(property);
+        const sources = this.#last.getOrInsert(unit, new Map());
+        let own = sources.get(source);
+        if (own?.document !== document) {
+          own = { document, keys: new Map(), values: new Map(), twin: twinOf(document, own) };
           sources.delete(source);
-          sources.set(source, { document, keys: new Map() });
+          sources.set(source, own);
         }
-        sources.get(source).keys.set(property, key);
+        own.keys.set(property, key);
+        own.values.set(property.slice(unit.length), String(value));
       }
     }
+  }
+
+  /**
+   * Returns the settings whose value in a release would differ from the one that Spring reads from the files. The user has chosen
+   * the position of the files in `named`.
+   */
+  conflicts(named: readonly string[]): TreeProblem[] {
+    const problems: TreeProblem[] = [];
+    const spellings = new Map<string, [unit: string, Definition][]>();
+    for (const [unit, sources] of this.#last) {
+      for (const [source, own] of sources) {
+        const { file } = own.document;
+        if (own.twin !== undefined && !named.includes(file) && differ(own, own.twin)) {
+          const message = `${file} would override ${own.twin.document.file}, but Spring does the opposite; delete one value, or add --from with the file that wins`;
+          problems.push({ path: unit, message });
+        }
+        if (stemOf(file) === "") {
+          continue;
+        }
+        const others = spellings.getOrInsert(`${source}\n${relaxed(unit)}`, []);
+        // Names that differ only in case are usually the keys of a map, such as a Java package and a class.
+        const rival = others.find(
+          ([name, other]) =>
+            other.document !== own.document &&
+            name.toLowerCase() !== unit.toLowerCase() &&
+            differ(own, other),
+        );
+        others.push([unit, own]);
+        if (rival !== undefined) {
+          const message = `${file} spells it this way, and ${rival[1].document.file} as ${rival[0]}, so neither value overrides the other; use one spelling`;
+          problems.push({ path: unit, message });
+        }
+      }
+    }
+    return problems;
   }
 
   /** Returns the merged values of a source, with marks on those that a later document overrides. */
@@ -91,6 +136,27 @@ export class SpringOrder {
       }),
     );
   }
+}
+
+/** Returns a file's name without its extension if Spring reads such files, and "" otherwise. */
+export function stemOf(file: string): string {
+  return SPRING_FILE.exec(basename(file))?.[1] ?? "";
+}
+
+/** Spring ignores the case, dashes and underscores of a name. */
+export function relaxed(key: MapKey): string {
+  return String(key).toLowerCase().replace(/[-_]/gu, "");
+}
+
+function twinOf({ file }: SpringDocument, earlier: Definition | undefined): Definition | undefined {
+  if (earlier?.document.file === file) {
+    return earlier.twin;
+  }
+  return earlier?.document.file === file.replace(/\.ya?ml$/iu, ".properties") ? earlier : undefined;
+}
+
+function differ(a: Definition, b: Definition): boolean {
+  return !isDeepStrictEqual(a.values, b.values);
 }
 
 /** Whether one request can get both documents, and rank the namespace of `earlier` higher although Spring does not. */

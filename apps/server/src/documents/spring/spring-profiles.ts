@@ -1,7 +1,7 @@
 import { SHARED } from "@dt/kv/internal";
 import { basename } from "node:path";
 import { matchesProfiles, PROFILE_OPERATOR } from "./profile-expression.ts";
-import { ON_PROFILE, type SpringDocument } from "./spring-order.ts";
+import { ON_PROFILE, relaxed, stemOf, type SpringDocument } from "./spring-order.ts";
 import type { Reading } from "../reading.ts";
 import { BLANK, isTreeList, isTreeMap, type MapKey, type Tree } from "../tree.ts";
 
@@ -13,7 +13,6 @@ export type Grouping = (
 /** Matches `ON_PROFILE`, and `spring.profiles` of Spring Boot before 2.4, in the form that `relaxed` returns. */
 const CONDITION = /^spring\.(?:config\.activate\.onprofile|profiles)(?:\[\d+\])?$/u;
 const PLATFORM = "spring.config.activate.oncloudplatform";
-const SPRING_FILE = /^(.+)\.(?:ya?ml|properties)$/iu;
 const SPRING_NAMES = ["application", "bootstrap"];
 /** A profile becomes the last segment of a namespace. */
 const INVALID = /[/\p{Cc}]|^(?:current|draft|history|instances|releases)$/u;
@@ -44,11 +43,6 @@ export function byProfile(
       );
     };
   };
-}
-
-/** Returns the name of a Spring file without its extension, and "" for any other file. */
-export function stemOf(file: string): string {
-  return SPRING_FILE.exec(basename(file))?.[1] ?? "";
 }
 
 /** Returns each application and profile for which Spring's server reads a file. The last has the profile "". */
@@ -177,9 +171,4 @@ function withoutConditions(
     }
   }
   return rest.size === 0 ? undefined : rest;
-}
-
-/** Spring ignores the case, dashes and underscores of a name. */
-function relaxed(key: MapKey): string {
-  return String(key).toLowerCase().replace(/[-_]/gu, "");
 }
