@@ -134,6 +134,9 @@ function describePlan({ keep, gone, groups, isFenced }: ClusterPlan): string {
     formatTable(["group", "kind", "plan"], rows) +
     `survivors: node ${keep.map(({ nodeId }) => nodeId).join(", ")}\n` +
     `permanently abandoned: ${gone.length === 0 ? "replicas that do not run" : `node ${gone.join(", ")}`}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED\n` +
+    (gone.length === 0
+      ? ""
+      : "to keep a node that is only stopped, start it, and run this command again\n") +
     (isFenced
       ? ""
       : "WARNING: the feature level is below 5, so you must keep those nodes stopped and restart all clients\n")

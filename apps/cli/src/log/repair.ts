@@ -133,7 +133,7 @@ function stateOf(group: LogRepair, found: ReplicaFindings | undefined, isDone: b
   const { damaged, refusal } = group;
   if (refusal !== null) {
     return refusal.code === "DT_LOG_CORRUPT"
-      ? `${refusal.code}: ${refusal.file} at offset ${refusal.offset}: restore the replica from its peers`
+      ? `${refusal.code}: ${refusal.file} at offset ${refusal.offset}: the log cannot be opened; a running node copies it from another replica, and if there is none, see dt cluster recover --empty`
       : refusal.code;
   }
   if (damaged.length > 0) {

@@ -143,7 +143,9 @@ function addedGroup(
   const { groupId, meta, origin } = first.head;
   const ids = [backup.head.groupId, ...backup.others.map(({ newest }) => newest.head.groupId)];
   if (ids.includes(groupId) || added.has(groupId)) {
-    throw argumentError(`${name} contains group ${groupId}, which another file already contains`);
+    throw argumentError(
+      `${name} contains group ${groupId}, which another file already contains; a snapshot adds only a group that the backup was saved without`,
+    );
   }
   const { clusterId } = backup.head.origin ?? {};
   if (origin !== undefined && clusterId !== undefined && origin.clusterId !== clusterId) {

@@ -114,7 +114,7 @@ export function describeRecovery(
   gone: readonly number[],
   emptied: readonly number[],
 ): string {
-  return `kept nodes ${keep.map(({ nodeId }) => nodeId).join()}; abandoned nodes ${gone.join()}${emptied.length === 0 ? "" : `; emptied groups ${emptied.join()}`}`;
+  return `kept nodes ${keep.map(({ nodeId }) => nodeId).join()}; abandoned nodes ${gone.join() || "none"}${emptied.length === 0 ? "" : `; emptied groups ${emptied.join()}`}`;
 }
 
 /** A running node does not know of corruption in old entries, so nobody has confirmed their loss. */
