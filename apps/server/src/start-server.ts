@@ -98,6 +98,7 @@ export async function startServer(
           isLaunched() && config.seed === undefined
             ? undefined
             : seedSearch(config, security, logger),
+        hasSeed: config.seed !== undefined,
         ports: portsOf(config),
         advertised: { etcd: config.etcd?.advertise, kafka: config.kafka?.advertise },
         onFailed: onGroupFailed,

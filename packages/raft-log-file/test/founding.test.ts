@@ -1,3 +1,4 @@
+import { lookup } from "node:dns";
 import { createStateMachine, type RaftError, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
 import { QUICK, until } from "@dt/test-kit";
@@ -9,11 +10,11 @@ import { FaultyDisk } from "../src/testing/index.ts";
 const ALL = [1, 2, 3];
 
 /** Servers that are configured only with a log from their data directory. */
-async function makeSite() {
+async function makeSite(host = "127.0.0.1") {
   const ports = await freePorts(4);
-  const member = (nodeId: number) => ({ nodeId, host: "127.0.0.1", port: ports[nodeId - 1]! });
+  const member = (nodeId: number) => ({ nodeId, host, port: ports[nodeId - 1]! });
   const disks = new Map(ports.map((_, at) => [at + 1, new FaultyDisk()]));
-  const start = async (nodeId: number, ids = ALL) => {
+  const start = async (nodeId: number, ids = ALL, advertise = member(nodeId)) => {
     const identity = { clusterId: "plain", nodeId };
     const lock = async () => ({ release: async () => {} });
     const deps = { fileSystem: disks.get(nodeId)!, lock };
@@ -21,7 +22,9 @@ async function makeSite() {
     const server = new RaftServer({
       ...identity,
       members: ids.map(member),
-      listen: member(nodeId),
+      listen: { ...member(nodeId), host: "127.0.0.1" },
+      advertise,
+      rpcClient: { lookup: (_, options, done) => lookup("127.0.0.1", options, done) },
     });
     const stop = async () => {
       await server.close();
@@ -160,6 +163,26 @@ test.for(["with an id", "of 0.6.0, without an id"])(
     expect(await refusalOf(site.start(1, [1]))).toMatchObject({ fault });
   },
 );
+
+test("an only initial member on a network grows only after it has restarted without members", async () => {
+  const site = await makeSite("dt.example");
+  const [founder] = await site.found([1]);
+  const two = await site.start(2, []);
+  const target = { voters: [1, 2].map(site.member), observers: [] };
+  await expect(founder!.group.changeMembers(target)).rejects.toThrow(
+    /DT_RAFT_MEMBERS_INVALID.*would found a second cluster/u,
+  );
+  await founder!.stop();
+  const everywhere = { ...site.member(1), host: "0.0.0.0" };
+  await expect(site.start(1, [], everywhere)).rejects.toThrow("Set advertise");
+  const one = await site.leaderOf([await site.start(1, [])]);
+  await one.group.changeMembers(target);
+  expect(two.group.configuration.members).toEqual(target.voters);
+  expect(await one.add()).toBe(2);
+  await one.stop();
+  await expect(site.start(1, [1])).rejects.toThrow(/DT_RAFT_INITIAL_MEMBERS.*has other nodes/u);
+  expect(await (await site.leaderOf([await site.start(1, []), two])).add()).toBe(3);
+});
 
 test("a removed node of an earlier cluster does not stop the next one", async () => {
   const site = await makeSite();

@@ -101,8 +101,9 @@ export type RaftFault =
       readonly remedy?: string;
     }
   /**
-   * The options list other initial members than the data began with. The group does not start, and its data is unchanged.
-   * Remedy: List the stored ids again, and change the members while the group runs.
+   * The options list other initial members than the data began with, or only this node although its cluster has others.
+   * The group does not start, and its data is unchanged.
+   * Remedy: List the stored ids again, and change the members while the group runs. If the cluster has grown from this node, list none.
    */
   | {
       readonly code: "DT_RAFT_INITIAL_MEMBERS";
@@ -478,7 +479,7 @@ function describe(fault: RaftFault): string {
       const [stored, given] = [fault.stored, fault.given].map((ids) => ids.join(", ") || "none");
       const remedy =
         fault.remedy ?? "List the stored ids again, and change the members with changeMembers";
-      return `the options cannot change the members: the stored initial members are ${stored}, but the options list ${given}. ${remedy}`;
+      return `the options cannot change the members: the stored members are ${stored}, but the options list ${given}. ${remedy}`;
     }
     case "DT_RAFT_LOG_FAILED":
       return `the log of group ${fault.groupId} failed; the group is stopped`;

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import type { ConfigProblem, HostPort } from "@dt/cluster";
-import { formatAddress, isLoopback } from "@dt/cluster/internal";
+import { formatAddress } from "@dt/cluster/internal";
+import { isLoopback } from "@dt/raft/internal";
 import type {
   AuthConfig,
   SecurityConfig,

@@ -194,7 +194,9 @@ export const SECTIONS = {
       ),
     join: boolean()
       .default(false)
-      .describe("Start without members, listen on `listen`, and wait for `dt cluster add`."),
+      .describe(
+        "Never found a cluster. A node without data listens on `listen`, and waits for `dt cluster add`. A node with data continues in its cluster.",
+      ),
     seed: address.describe(
       "A `{ host, port }` that reaches all nodes, ready or not, such as a DNS name or rotating load balancer. An initial member without data " +
         "founds no cluster if a later node runs there. It waits while the TLS handshake fails or, unless it is the only " +

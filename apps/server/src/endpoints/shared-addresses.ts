@@ -1,5 +1,6 @@
 import type { HostPort } from "@dt/cluster";
-import { formatAddress, isLoopback } from "@dt/cluster/internal";
+import { formatAddress } from "@dt/cluster/internal";
+import { isLoopback } from "@dt/raft/internal";
 
 interface NodeAddress extends HostPort {
   readonly nodeId: number;

@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket } from "node:tls";
-import { isLoopback } from "@dt/cluster/internal";
+import { isLoopback } from "@dt/raft/internal";
 import {
   scramCredentials,
   type AuthIdentity,

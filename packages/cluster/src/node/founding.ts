@@ -37,7 +37,7 @@ export function withCommands<T>(error: T): T | RaftError {
     case "DT_RAFT_CLUSTER_EXISTS":
       return new RaftError({ ...fault, remedy: JOIN });
     case "DT_RAFT_INITIAL_MEMBERS":
-      return new RaftError({ ...fault, remedy: CHANGE });
+      return new RaftError({ remedy: CHANGE, ...fault });
     default:
       return error;
   }

@@ -10,7 +10,7 @@ import {
 import { ignore } from "@dt/codec/internal";
 import { addKvCommands, KvStateMachine, onChange, type KvResult } from "@dt/kv";
 import { addDirectoryCommands } from "@dt/kv/internal";
-import { DiscardedEntryError, addLocateCommand } from "@dt/raft/internal";
+import { DiscardedEntryError, addLocateCommand, isLoopback } from "@dt/raft/internal";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { discardBlank } from "@dt/raft-log-file/internal";
 import { DEFAULTS } from "@dt/rpc/internal";
@@ -53,7 +53,6 @@ import { MemberWatch } from "../health/member-watch.ts";
 import { NodeHealth } from "../health/node-health.ts";
 import { ReplicaCheck } from "../health/replica-check.ts";
 import { Scrubber } from "../health/scrubber.ts";
-import { isLoopback } from "../loopback.ts";
 import { GROUPS } from "../metadata/group-entry.ts";
 import { labelsOf } from "../metadata/labels.ts";
 import { ACL_ROOT, CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -128,6 +127,7 @@ export class NodeHost {
         cluster: {
           groupId: CONFIG_GROUP_ID,
           search,
+          hasSeed: settings.hasSeed,
           onAbandoned: (error) => this.#onAbandoned(error),
         },
         rpcServer: {

@@ -52,6 +52,8 @@ export interface NodeOptions<S = undefined> extends NodeLabels {
   readonly seeds?: readonly HostPort[] | undefined;
   /** Looks for an existing cluster before this node founds one. @internal */
   readonly search?: ClusterSearch | undefined;
+  /** Whether `search` asks the later nodes. @internal */
+  readonly hasSeed?: boolean | undefined;
   /** The group kinds that this node can host besides `tree` and `flat`, by name. */
   readonly kinds?: Readonly<Record<string, GroupKind>> | undefined;
   /**
@@ -164,6 +166,7 @@ export const NODE_RULES: OptionRules<NodeOptions<never>> = {
   advertise: ANY,
   seeds: ANY,
   search: ANY,
+  hasSeed: ANY,
   kinds: ANY,
   deleteMovedReplicas: FLAG,
   failoverBehindProxy: FLAG,

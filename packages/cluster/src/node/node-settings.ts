@@ -39,6 +39,7 @@ export interface NodeSettings {
   readonly restart: (() => void) | undefined;
   readonly seeds: NonNullable<NodeOptions["seeds"]>;
   readonly search: NodeOptions["search"];
+  readonly hasSeed: boolean;
   readonly ports: readonly string[];
   readonly advertised: NonNullable<NodeOptions["advertised"]>;
   readonly auditRetentionMs: number;
@@ -78,6 +79,7 @@ export function resolveSettings(options: NodeOptions<unknown>): NodeSettings {
     restart: options.recovery?.restart,
     seeds: options.seeds ?? [],
     search: options.search,
+    hasSeed: options.hasSeed ?? false,
     ports: options.ports ?? [],
     advertised: options.advertised ?? {},
     auditRetentionMs: options.auditRetentionMs ?? 0,

@@ -1,5 +1,5 @@
 import { ServerError } from "../errors.ts";
-import { isLoopback } from "../loopback.ts";
+import { isLoopback } from "@dt/raft/internal";
 import type { NodeOptions } from "./node-options.ts";
 
 /** Throws DT_SERVER_CONFIG if other machines could use the node without a login, unless `insecure` asks for that. */

@@ -136,7 +136,9 @@ export class StatusFile {
    */
   async restore(journalLife = 0, voters: readonly number[] | null = null): Promise<void> {
     const { isRemoved, hardState, initialVoters: stored } = this.status;
-    const initialVoters = isRemoved || hardState.term === 0 ? voters : (stored ?? voters);
+    // An empty list says nothing about the start of a log that an earlier release has written.
+    const adopted = voters?.length === 0 ? null : voters;
+    const initialVoters = isRemoved || hardState.term === 0 ? voters : (stored ?? adopted);
     try {
       await this.change((status) => ({ ...status, journalLife, initialVoters, isRemoved: false }));
     } catch (error) {

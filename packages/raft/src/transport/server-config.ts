@@ -92,7 +92,8 @@ export interface RaftServerConfig {
   /**
    * The cluster's initial members, including this node, with their advertised addresses. They are the default voters of new
    * groups. With a `DataDirectory`, a new cluster serves once all of them have started. A configuration in a group's log takes
-   * precedence. Empty for a node that joins later.
+   * precedence. Empty for a node that joins later. An only initial member must restart with an empty list before its groups grow,
+   * unless its address is a loopback address.
    */
   readonly members: readonly Member[];
   /** The listen address. Default: this node's address in `members`. */
@@ -124,6 +125,8 @@ export interface RaftServerConfig {
     | {
         readonly groupId: number;
         readonly search?: ClusterSearch | undefined;
+        /** `search` asks the later nodes, so an only initial member need not become a joining node before the cluster grows. */
+        readonly hasSeed?: boolean | undefined;
         onAbandoned(error: RaftError): void;
       }
     | undefined;

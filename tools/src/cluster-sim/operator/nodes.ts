@@ -28,7 +28,19 @@ export async function install(cluster: Cluster, random: SimRandom): Promise<void
   }
 }
 
+/** Restarts an only initial member with `cluster.join`. */
+async function prepareGrowth(cluster: Cluster): Promise<void> {
+  const [first, ...others] = cluster.initialMembers;
+  if (first !== undefined && others.length === 0 && !cluster.layout.hasPods) {
+    await first.stop();
+    cluster.initialMembers = [];
+    cluster.start(first);
+    await settle(cluster);
+  }
+}
+
 export async function addNode(cluster: Cluster, isObserver: boolean): Promise<void> {
+  await prepareGrowth(cluster);
   const machine = cluster.addMachine();
   cluster.start(machine);
   const line = `cluster add ${machine.member} ${isObserver ? "--observer" : ""}`;

@@ -120,7 +120,7 @@ export const PROCEDURES = {
       return false;
     }
     const empty = sample(random, machines, random.int(1, machines.length - 1));
-    if (!initialMembers.every((each) => empty.includes(each))) {
+    if (initialMembers.length === 0 || !initialMembers.every((each) => empty.includes(each))) {
       const late = machines.filter((each) => !empty.includes(each) && random.chance(0.5));
       return () => forgetVolumes(cluster, empty, late);
     }

@@ -3,11 +3,12 @@ import { GroupAdmin } from "@dt/cluster";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { settle } from "../../../src/cluster-sim/checks/convergence.ts";
 import { inject } from "../../../src/cluster-sim/cluster/faults.ts";
-import { groupsOn } from "../../../src/cluster-sim/cluster/groups.ts";
+import { groupsOn, replicasOn } from "../../../src/cluster-sim/cluster/groups.ts";
 import { Cluster } from "../../../src/cluster-sim/cluster/cluster.ts";
 import { PLAIN_LAYOUT } from "../../../src/cluster-sim/cluster/layout.ts";
 import { DATA_DIR, type Machine } from "../../../src/cluster-sim/cluster/machine.ts";
 import { age, SOON_COMPACTED } from "../../../src/cluster-sim/operator/aging.ts";
+import { addNode } from "../../../src/cluster-sim/operator/nodes.ts";
 import { loseMachines } from "../../../src/cluster-sim/operator/recovery.ts";
 import { Disk } from "../../../src/cluster-sim/runtime/disk.ts";
 import { CUT } from "../../../src/cluster-sim/runtime/network.ts";
@@ -220,6 +221,43 @@ export const SCENARIOS: Scenarios = {
     }
     await settle(cluster);
     assert.equal(groupsOn(cluster.machines)[0].voters.length, 7);
+  },
+
+  async "an only initial member must become a joining node before its cluster grows"(world) {
+    const cluster = await startCluster(world, { nodes: 1 });
+    const [first = assert.fail()] = cluster.machines;
+    await cluster.complete("kv put key kept");
+    const second = cluster.addMachine();
+    cluster.start(second);
+    const refused = await cluster.dt(`cluster add ${second.member}`);
+    assert.notEqual(refused.code, 0);
+    assert.match(refused.stderr, /restart it with cluster\.join/u);
+    assert.equal(groupsOn([first])[0].voters.length, 1);
+    const restart = async (initialMembers: Machine[]) => {
+      await first.stop();
+      cluster.initialMembers = initialMembers;
+      cluster.start(first);
+      await world.sleep(8000);
+    };
+    await restart([]);
+    await cluster.complete(`cluster add ${second.member}`);
+    await addNode(cluster, false);
+
+    first.mayRefuse = true;
+    await restart([first]);
+    assert.deepEqual(replicasOn([first]), []);
+    first.mayRefuse = false;
+
+    const { disk } = first;
+    await Promise.all(cluster.machines.map((machine) => machine.stop()));
+    first.disk = new Disk(world);
+    await restart([]);
+    assert.notEqual((await cluster.dt("kv put key lost")).code, 0);
+    await first.stop();
+    first.disk = disk;
+    cluster.machines.forEach((machine) => cluster.start(machine));
+    await settle(cluster);
+    assert.match((await cluster.complete("kv get key")).stdout, /kept/u);
   },
 
   async "concurrent dt cluster add commands do not remove each other's nodes"(world) {

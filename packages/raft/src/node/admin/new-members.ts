@@ -7,12 +7,18 @@ import { RaftError } from "../../errors.ts";
 import { softwareVersion } from "../software-version.ts";
 import type { RaftTransport } from "../transport.ts";
 
+interface GrowingGroup {
+  readonly groupId: number;
+  readonly core: RaftCore;
+  readonly growthProblem: string | undefined;
+}
+
 /**
- * Rejects with DT_RAFT_LEVEL if a new node in `asked` does not support the group's feature level. An
- * unreachable node may be added, and is rejected when it connects. Invalid requests are left to the core.
+ * Rejects with DT_RAFT_MEMBERS_INVALID if the group must not grow, and with DT_RAFT_LEVEL if a new node in `asked` does not support
+ * the group's feature level. An unreachable node may be added, and is rejected when it connects. Invalid requests are left to the core.
  */
 export async function checkNewMembers(
-  { groupId, core }: { readonly groupId: number; readonly core: RaftCore },
+  { groupId, core, growthProblem }: GrowingGroup,
   transport: RaftTransport,
   wanted: AskedMembers,
   asked: readonly NodeId[],
@@ -24,6 +30,9 @@ export async function checkNewMembers(
   const newcomers = wanted.members.filter(
     ({ nodeId }) => asked.includes(nodeId) && !isMemberOf(configuration, nodeId),
   );
+  if (growthProblem !== undefined && newcomers.length > 0) {
+    throw new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems: [growthProblem] });
+  }
   const known = await Promise.all(
     newcomers.map((member) => transport.levelOf?.(member) ?? Promise.resolve(null)),
   );

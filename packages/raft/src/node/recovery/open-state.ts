@@ -1,4 +1,4 @@
-import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
+import type { BaseGroupConfig, GroupDeps, Member } from "../group-config.ts";
 import { SessionTable } from "../sessions/session-table.ts";
 import { isIntactAt, recoverState, type RecoveredState } from "./recover-state.ts";
 import type { RestoreTarget } from "../snapshots/restore-snapshot.ts";
@@ -21,7 +21,7 @@ import type { LostEndLog } from "./lost-end.ts";
 import { asAsync } from "../state-machine.ts";
 import { DurableState } from "../store/durable-state.ts";
 import { recoverStore } from "../store/recover-store.ts";
-import { checkInitialVoters } from "./initial-voters.ts";
+import { initialMembers } from "./initial-voters.ts";
 import { rebuildUnopened } from "./rebuild-unopened.ts";
 
 const READ_BYTES = 4 << 20;
@@ -66,6 +66,8 @@ async function readLogEnd(
 }
 
 export interface OpenedState extends RecoveredState {
+  /** The initial voters. */
+  readonly members: readonly Member[];
   /** Null for a group without a snapshot store. */
   readonly catalog: SnapshotCatalog | null;
   /** Null for a state machine that cannot be restored. */
@@ -83,7 +85,7 @@ export async function openState<R>(
   deps: GroupDeps,
 ): Promise<OpenedState> {
   const { logger } = deps;
-  const { groupId, log, members, nodeId, snapshots, stateMachine } = config;
+  const { groupId, log, nodeId, snapshots, stateMachine } = config;
   const catalog = snapshots === undefined ? null : new SnapshotCatalog(snapshots, groupId, logger);
   const sessions = new SessionTable();
   const store = asAsync(stateMachine)?.store;
@@ -99,7 +101,7 @@ export async function openState<R>(
       const problems = ["stateMachine: store cannot be combined with firstRetainedIndex"];
       throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
     }
-    checkInitialVoters(config, opened, basesOf(catalog, durable));
+    const members = initialMembers(config, opened, basesOf(catalog, durable));
     const target = targetOf(stateMachine, sessions, durable);
     const start = members.map((member) => member.nodeId);
     const parts = { groupId, log, catalog, target, nodeId, start, logger };
@@ -108,7 +110,7 @@ export async function openState<R>(
       : recoverStore(parts, opened, durable));
     const { state, snapshot, level } = recovered;
     const end = await readLogEnd(log, state, snapshot, level);
-    return { ...recovered, catalog, target, sessions, durable, end };
+    return { ...recovered, members, catalog, target, sessions, durable, end };
   } catch (error) {
     await log.close();
     await snapshots?.close();
@@ -172,16 +174,14 @@ export async function openLog<R>(
     await deps.onRepair?.();
     const bases = basesOf(catalog, durable);
     // A repair asks the members, so it must not take them from edited options. Unreadable entries may hold a configuration.
-    if (!isDamaged) {
-      checkInitialVoters(config, state, bases);
-    }
+    const members = isDamaged ? config.members : initialMembers(config, state, bases);
     const usable =
       log.skipDamage === undefined ? [] : bases.filter((base) => isIntactAt(state, base));
     const start =
       durable === null
         ? catalog && (await firstIntact(catalog.store, usable))
         : usable.find((base) => base === durable.loaded);
-    return await new LogRepair(config, deps, state, bases).run(start?.index);
+    return await new LogRepair({ ...config, members }, deps, state, bases).run(start?.index);
   } catch (cause) {
     const error = mayExistElsewhere(cause, config.members)
       ? await rebuildUnopened(config, deps, catalog, cause)

@@ -164,6 +164,13 @@ export class Founding {
     }
   }
 
+  /** The node is the only member of a cluster, so it joins no other, although its options may list no members. */
+  onOnlyMember(): void {
+    if (this.#state.kind === "joining") {
+      this.#state = { kind: "unidentified" };
+    }
+  }
+
   /** Must be called when a connection to a member has opened. */
   onConnected(): void {
     this.#wake?.();
