@@ -1,5 +1,5 @@
 # Generated from deploy/chart. Three dt nodes, one in each pod. Replace the image, and set a storage class if the default does not fit.
-# Clients in the same namespace connect to dt:7001. Every pod can read and change all data. For TLS and logins, use the chart.
+# The pods need the Secret dt-auth; see docs/operations/deploy.md. Clients in the same namespace connect to dt:7001. For TLS, use the chart.
 # Source: dt/templates/disruption-budget.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -22,6 +22,16 @@ data:
     advertise:
       host: ${POD_NAME}.dt
       port: 7001
+    auth:
+      admins:
+      - scram:admin
+      - scram:node
+      members:
+      - scram:node
+      self:
+        passwordFile: /etc/dt-auth/node.password
+        user: node
+      usersFile: /etc/dt-auth/users
     cluster:
       id: dt
       members:
@@ -113,7 +123,7 @@ spec:
       labels: {"app":"dt"}
       annotations:
         # A changed configuration restarts the pods, one at a time.
-        checksum/config: 1145b3772b6b47741ad21d4b629fa7d7364887467f9cd68c7983b1459b7eeebd
+        checksum/config: da353b8052bd6857c7c6d7dbe3846c96e0d15747852ffe0551c7eabdb50852ca
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -157,9 +167,10 @@ spec:
                 fieldRef: { fieldPath: spec.nodeName }
             - name: DT_CLUSTER_SEED
               value: dt-all:7001
-            - { name: DT_INSECURE, value: "1" }
             # These variables configure the dt command, for preStop and `kubectl exec`.
             - { name: DT_ENDPOINTS, value: "$(POD_NAME).dt:7001" }
+            - { name: DT_USER, value: node }
+            - { name: DT_PASSWORD_FILE, value: /etc/dt-auth/node.password }
           ports:
             - { name: dt, containerPort: 7001 }
             - { name: http, containerPort: 9101 }
@@ -194,11 +205,13 @@ spec:
             - { name: data, mountPath: /var/lib/dt }
             - { name: config, mountPath: /etc/dt }
             - { name: tmp, mountPath: /tmp }
+            - { name: auth, mountPath: /etc/dt-auth, readOnly: true }
       volumes:
         - name: config
           configMap: { name: dt }
         - name: tmp
           emptyDir: {}
+        - { name: auth, secret: { secretName: "dt-auth" } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

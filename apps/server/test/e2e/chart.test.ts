@@ -154,7 +154,7 @@ test.for([
 test("deploy/kubernetes.yaml is generated from the chart", needsPrograms("helm"), async () => {
   // These are the names and selectors of the released file, which Kubernetes does not allow to change.
   const values =
-    "--set=image=dt,insecure=true,domain=dt,selectorLabels.app=dt,http.api=false,config.http.allowedHosts={dt,dt-client,dt-all}";
+    "--set=image=dt,auth.secretName=dt-auth,domain=dt,selectorLabels.app=dt,http.api=false,config.http.allowedHosts={dt,dt-client,dt-all}";
   const { stdout } = await helm("template", "dt", CHART, values);
   // In the released file, the headless Service has the port `http`.
   const manifests = stdout
@@ -162,7 +162,7 @@ test("deploy/kubernetes.yaml is generated from the chart", needsPrograms("helm")
     .replace("http-pods", "http");
   const head = [
     "# Generated from deploy/chart. Three dt nodes, one in each pod. Replace the image, and set a storage class if the default does not fit.",
-    "# Clients in the same namespace connect to dt:7001. Every pod can read and change all data. For TLS and logins, use the chart.",
+    "# The pods need the Secret dt-auth; see docs/operations/deploy.md. Clients in the same namespace connect to dt:7001. For TLS, use the chart.",
   ];
   await expect(
     [...head, manifests.replace(/^---\n/u, "").replace(/\n+/gu, "\n")].join("\n"),
