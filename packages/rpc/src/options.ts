@@ -116,7 +116,12 @@ export interface ClientOptions extends ConnectionOptions {
    * delay after rejected credentials or certificates. Default: 5000.
    */
   reconnectMaxMs?: number;
-  /** Resolves the host name for each connection attempt, like `dns.lookup`. Default: the system resolver, with the last good address as a fallback. */
+  /**
+   * Resolves the host name for each connection attempt, like `dns.lookup`. Default: the system resolver.
+   * Attempts then share their lookups, which leaves one of Node's two lookup threads to the application.
+   * If a lookup fails or takes more than 500 ms, the attempt uses the last good address, unless the name no longer exists.
+   * The first attempt of an `RpcClient`, an `RpcPool`, or a cluster client with one endpoint calls the resolver directly.
+   */
   lookup?: LookupFunction;
   /** The client's credentials. With these, the client rejects a server that does not authenticate it. */
   auth?: ClientCredentials;

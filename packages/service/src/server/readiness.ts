@@ -15,7 +15,7 @@ export interface ReadyOptions {
   /** Also waits until everything in this version is enabled on this node's replicas, even if that needs the deploy of other nodes. Default false. */
   readonly upgraded?: boolean | undefined;
   /**
-   * Rejects as soon as a migration has failed. The node keeps running, and retries the migration every 30 seconds.
+   * Rejects as soon as a migration has failed. An unexpected error is only the `cause`, because a probe may publish the message. The node keeps running, and retries the migration every 30 seconds.
    * False waits for a retry that succeeds. Default true.
    */
   readonly failFast?: boolean | undefined;
