@@ -6,6 +6,11 @@ export type Remedies = Readonly<Record<string, string>>;
 /** A promise has no fields, so it would pass as an empty object. */
 const NOT_AWAITED = "expected an object, but got a promise; await it";
 
+/** It names only the type, because a misplaced argument may be a password. */
+function notAnObject(options: unknown): string {
+  return `options: expected an object, but got a ${typeof options}`;
+}
+
 /** Collects the problems of `errorIn`, which removes them again. */
 const found: string[] = [];
 
@@ -43,6 +48,9 @@ export class OptionChecker {
     remedies?: Remedies,
     problems: string[] = [],
   ): void {
+    if (options !== undefined && typeof options !== "object") {
+      problems.push(notAnObject(options));
+    }
     checkNames(options, rules, problems, "", remedies);
     this.check(options, rules, problems);
   }
@@ -54,7 +62,7 @@ export class OptionChecker {
     remedies?: Remedies,
   ): Error | null {
     if (typeof options !== "object") {
-      return null;
+      return options === undefined ? null : this.#toError([notAnObject(options)]);
     }
     if (options instanceof Promise) {
       return this.#toError([NOT_AWAITED]);

@@ -18,7 +18,10 @@ const REMEDIES: Remedies = { ifAbsent: "use batch", lease: "use batch" };
 /** Returns an error that names the offending item if the batch as a whole is malformed. */
 export function checkPuts(puts: readonly PutRequest[]): CheckedBatch<PutRequest> | Error {
   for (let i = 0; Array.isArray(puts) && i < puts.length; i++) {
-    const invalid = checker.errorIn<PutRequest>(puts[i], PUT_RULES, REMEDIES);
+    const invalid =
+      typeof puts[i] === "object"
+        ? checker.errorIn<PutRequest>(puts[i], PUT_RULES, REMEDIES)
+        : null;
     if (invalid !== null) {
       return invalid;
     }

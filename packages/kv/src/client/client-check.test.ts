@@ -70,7 +70,7 @@ describe("an invalid call", () => {
     ["puts that are no array", () => kv.batchPut("a" as never), MALFORMED],
     ["a number among many keys", () => kv.batchGet(["a", 1 as never]), MALFORMED],
     ["nothing among many puts", () => kv.batchPut([null as never]), MALFORMED],
-    ["options that are a number", () => kv.put("k", "", 500 as never), MALFORMED],
+    ["options that are a number", () => kv.put("k", "", 500 as never), "DT_KV_OPTIONS"],
     ["no time at all", () => kv.get("k", { timeoutMs: 0 }), MALFORMED],
     ["a time that is a text", () => kv.get("k", { timeoutMs: "5" as never }), MALFORMED],
     ["nothing at all to compare", () => kv.cas("k", null as never, ""), MALFORMED],
@@ -183,40 +183,23 @@ describe("a call", () => {
   });
 });
 
-describe("harmless options", () => {
-  const sent: unknown[] = [];
-  const channel: KvChannel = {
-    call: (_command, _groupId, _encode, argument) => {
-      sent.push(argument);
-      return Promise.reject(new Error("sent"));
-    },
-  };
+describe("options that are no object", () => {
+  const channel: KvChannel = { call: () => Promise.reject(new Error("sent")) };
   const client = new KvClient(channel, { groupId: 1 });
+  const calls: Record<string, (options: never) => Promise<unknown>> = {
+    put: (options) => client.put("a", "b", options),
+    get: (options) => client.get("a", options),
+    list: (options) => client.list("a", options),
+    delete: (options) => client.delete("a", options),
+    batchGet: (options) => client.batchGet(["a"], options),
+    revoke: (options) => client.leases.revoke(1n, options),
+  };
 
-  it("include null and the index that map passes to a method", async () => {
-    const none = null as never;
-    const calls: Promise<unknown>[] = [
-      client.get("a", none),
-      client.list("a", none),
-      client.put("a", "b", none),
-    ];
-    const methods = ["get", "getStale", "delete", "mkdir", "list", "listKeys", "count"] as const;
-    const batches = [["a"]] as never[];
-    const puts = [[{ key: "a", value: "b" }]] as never[];
-    for (const [items, names] of [
-      [["a", "b"] as never[], methods],
-      [batches, ["batchGet"]],
-      [puts, ["batchPut"]],
-    ] as const) {
-      for (const name of names) {
-        calls.push(...items.map(client[name] as () => Promise<unknown>, client));
-      }
+  it.each(Object.entries(calls))("are rejected, except null: %s", async (_name, call) => {
+    for (const options of [60, 7n, true, "recursive"]) {
+      await expect(call(options as never)).rejects.toMatchObject({ code: "DT_KV_OPTIONS" });
     }
-    const results = await Promise.allSettled(calls);
-    expect(new Set(results.map((one) => one.status === "rejected" && String(one.reason)))).toEqual(
-      new Set(["Error: sent"]),
-    );
-    expect(sent).toHaveLength(calls.length);
+    await expect(call(null as never)).rejects.toThrow("sent");
   });
 });
 

@@ -86,9 +86,6 @@ export function badOptions(options: KvCallOptions | null | undefined): KvError |
   if (options === undefined || options === null) {
     return null;
   }
-  if (typeof options !== "object") {
-    return malformed(`options must be an object, but is ${nameOf(options)}`);
-  }
   const { timeoutMs, signal, onHeader } = options;
   if (timeoutMs !== undefined && !(typeof timeoutMs === "number" && timeoutMs > 0)) {
     return malformed(`timeoutMs must be a number above 0, but is ${nameOf(timeoutMs)}`);

@@ -173,7 +173,7 @@ export class KvClient {
         this.#calls.responses.entries,
       ).then(({ entries }) => entries[0]?.node ?? null);
     }
-    return this.#keys.get(key, unlessIndex(options));
+    return this.#keys.get(key, options);
   }
 
   /** Reads a key from any replica's local state. Also returns the replica's applied index and the age of its data. */
@@ -189,7 +189,7 @@ export class KvClient {
       { key, flags: FLAG_STALE | FLAG_FRESHNESS },
       decodeStaleGetReply,
       this.#calls.kinds.readAnywhere,
-      unlessIndex(options),
+      options,
     );
   }
 
@@ -222,7 +222,7 @@ export class KvClient {
       { key, isRecursive },
       this.#calls.responses.write,
       this.#calls.kinds.write,
-      unlessIndex(options),
+      options,
     );
   }
 
@@ -242,7 +242,7 @@ export class KvClient {
       key,
       this.#calls.responses.write,
       this.#calls.kinds.write,
-      unlessIndex(options),
+      options,
     );
   }
 
@@ -304,7 +304,7 @@ export class KvClient {
       request,
       this.#calls.responses.txns,
       this.#calls.kinds.write,
-      unlessIndex(options),
+      options,
     );
   }
 
@@ -324,7 +324,7 @@ export class KvClient {
     if (batch.items.length === 0 && batch.rejections !== null) {
       return mergeResults(batch, []);
     }
-    return mergeResults(batch, await this.#keys.batchPut(batch.items, unlessIndex(options)));
+    return mergeResults(batch, await this.#keys.batchPut(batch.items, options));
   }
 
   /**
@@ -346,7 +346,7 @@ export class KvClient {
     let flags = flagsOf(options);
     while (results.length < items.length) {
       const request = { keys: items.slice(results.length), flags };
-      const reply = await this.#keys.batchGet(request, unlessIndex(options));
+      const reply = await this.#keys.batchGet(request, options);
       if (reply.revision < minRevision) {
         if ((flags & FLAG_STALE) === 0) {
           throw rejection(Rejection.futureRevision);
@@ -549,7 +549,7 @@ export class KvClient {
       request,
       decode,
       this.#calls.readOf(options),
-      unlessIndex(options),
+      options,
     );
   }
 }
@@ -580,11 +580,6 @@ function checkClient(channel: KvChannel, options: KvClientOptions): void {
 }
 
 const NO_TXNS: MadeTxns = { keys: [], bytes: Buffer.alloc(0) };
-
-/** `keys.map(kv.get, kv)` passes an index in place of the options. */
-function unlessIndex<T extends KvCallOptions>(options: T | undefined): T | undefined {
-  return typeof options === "number" ? undefined : options;
-}
 
 function rangeOf(range: string | KeyRange, options: ListOptions | undefined): KeyRange {
   return typeof range === "object" ? range : { directory: range, recursive: options?.recursive };
