@@ -222,6 +222,20 @@ pool: 5
     expect((await publish("ranked", files)).code).toBe(0);
   });
 
+  it("rejects two spellings in any format, and in namespaces that Spring would rank differently", async () => {
+    write("mixed", { "a.yml": "max-size: 1", "b.json": '{"maxSize": 2}' });
+    write("misranked", {
+      "application.yml": "spring.config.activate.on-profile: prod\nmax-size: 1",
+      "cart.yml": "maxSize: 2",
+    });
+    for (const line of ["publish mixed --from mixed", "import misranked --prefix misranked"]) {
+      expect(await config(line)).toMatchObject({
+        code: 2,
+        stderr: expect.stringContaining("use one spelling"),
+      });
+    }
+  });
+
   it("serves an imported file for every application and profile that its name can mean", async () => {
     write("names", {
       "orders-dev.yml": "db: dev",
@@ -522,6 +536,17 @@ it("keeps a property as text, unless the schema requires another type", async ()
     '{"properties": {"d": {"type": "integer"}, "e": {"type": "boolean"}}}',
   );
   expect(await json()).toMatchObject({ a: "null", d: 80, e: true });
+});
+
+it("rejects an env file that would not override an earlier file", async () => {
+  const { code, stderr } = await publish("ignored", {
+    "a.yaml": "db: {host: a, pool: 1}\nhosts: [a]",
+    "b.env": "DB_HOST=b\nDB_POOL=1\nHOSTS_0=b\nOTHER=b",
+  });
+  expect([code, stderr.match(/(?<=would not override )\S+/gu)]).toEqual([
+    2,
+    ["db.host", "hosts[0]"],
+  ]);
 });
 
 it("gives a command the variables as its files spell them", async () => {

@@ -31,7 +31,7 @@ export {
 export { canonicalOf, hasSpelledNumbers, spelledNumber } from "./releases/values/spelled-number.ts";
 export { packValues, unpackValues, type PackedValues } from "./releases/values/stored-values.ts";
 export * from "./releases/values/overriders.ts";
-export { asVariable } from "./releases/values/merge-values.ts";
+export { asVariable, variableOf } from "./releases/values/merge-values.ts";
 export { isNull, keepType, typedValue, typeOf } from "./releases/values/value-type.ts";
 export { replaceFile } from "./settings/replace-file.ts";
 export { mergeValues, mergeValuesInTurns } from "./releases/values/merge-values.ts";

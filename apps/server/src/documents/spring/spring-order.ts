@@ -3,7 +3,7 @@
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { StoredValues } from "@dt/kv";
-import { propertyOf, SHARED, unitOf, withOverriders } from "@dt/kv/internal";
+import { propertyOf, SHARED, typeOf, unitOf, variableOf, withOverriders } from "@dt/kv/internal";
 import { flattenTree } from "../flatten-tree.ts";
 import { toValues } from "../release-values.ts";
 import type { MapKey, Tree, TreeProblem } from "../tree.ts";
@@ -34,6 +34,10 @@ export function sourceOf({
 /** What one document says about a property or a list. */
 interface Definition {
   readonly document: SpringDocument;
+  /** The position of the document in Spring's order. */
+  readonly position: number;
+  /** Whether the document is an env file. */
+  readonly isVariable: boolean;
   /** The last key of each property. */
   readonly keys: Map<string, string>;
   /** The value of each list item, or the only value. */
@@ -51,7 +55,7 @@ export class SpringOrder {
   constructor(documents: readonly SpringDocument[]) {
     const rank = ({ application, fileProfile }: SpringDocument): number =>
       (fileProfile === "" ? 0 : 2) + (application === SHARED ? 0 : 1);
-    for (const document of documents.toSorted((a, b) => rank(a) - rank(b))) {
+    for (const [position, document] of documents.toSorted((a, b) => rank(a) - rank(b)).entries()) {
       const source = sourceOf(document);
       for (const [key, value] of toValues(flattenTree(document.tree, "", []))) {
         const property = propertyOf(key);
@@ -59,7 +63,15 @@ export class SpringOrder {
         const sources = this.#last.getOrInsert(unit, new Map());
         let own = sources.get(source);
         if (own?.document !== document) {
-          own = { document, keys: new Map(), values: new Map(), twin: twinOf(document, own) };
+          const isVariable = typeOf(value) === "variable";
+          own = {
+            document,
+            position,
+            isVariable,
+            keys: new Map(),
+            values: new Map(),
+            twin: twinOf(document, own),
+          };
           sources.delete(source);
           sources.set(source, own);
         }
@@ -70,27 +82,27 @@ export class SpringOrder {
   }
 
   /**
-   * Returns the settings whose value in a release would differ from the one that Spring reads from the files. The user has chosen
-   * the position of the files in `named`.
+   * Returns the settings for which a reader would not get the value of the later document, or the one that Spring reads from the
+   * files. The user has chosen the position of the files in `named`.
    */
   conflicts(named: readonly string[]): TreeProblem[] {
-    const problems: TreeProblem[] = [];
+    const problems = this.#ignoredVariables();
     const spellings = new Map<string, [unit: string, Definition][]>();
     for (const [unit, sources] of this.#last) {
-      for (const [source, own] of sources) {
+      for (const own of sources.values()) {
         const { file } = own.document;
         if (own.twin !== undefined && !named.includes(file) && differ(own, own.twin)) {
           const message = `${file} would override ${own.twin.document.file}, but Spring does the opposite; delete one value, or add --from with the file that wins`;
           problems.push({ path: unit, message });
         }
-        if (stemOf(file) === "") {
+        if (own.isVariable) {
           continue;
         }
-        const others = spellings.getOrInsert(`${source}\n${relaxed(unit)}`, []);
+        const others = spellings.getOrInsert(relaxed(unit), []);
         // Names that differ only in case are usually the keys of a map, such as a Java package and a class.
         const rival = others.find(
           ([name, other]) =>
-            other.document !== own.document &&
+            needsOneSpelling(own, other) &&
             name.toLowerCase() !== unit.toLowerCase() &&
             differ(own, other),
         );
@@ -102,6 +114,32 @@ export class SpringOrder {
       }
     }
     return problems;
+  }
+
+  /** Returns the variables that contradict an earlier document of their namespace. Only those of a later namespace override a setting. */
+  #ignoredVariables(): TreeProblem[] {
+    const settings = [...this.#last].flatMap(([unit, sources]) =>
+      [...sources].flatMap(([source, own]) =>
+        Array.from(own.keys, ([property, key]) => ({
+          own,
+          property,
+          name: `${source}\n${variableOf(key)}`,
+          value: own.values.get(property.slice(unit.length)),
+        })),
+      ),
+    );
+    const byName = Map.groupBy(settings, ({ name }) => name);
+    return settings.flatMap(({ own, property, name, value }) => {
+      const earlier = (own.isVariable ? byName.get(name) : undefined)?.find(
+        (other) =>
+          !other.own.isVariable && other.own.position < own.position && other.value !== value,
+      );
+      if (earlier === undefined) {
+        return [];
+      }
+      const message = `${own.document.file} would not override ${earlier.property} of ${earlier.own.document.file}; delete one value, or publish the env file in a later namespace`;
+      return { path: property, message };
+    });
   }
 
   /** Returns the merged values of a source, with marks on those that a later document overrides. */
@@ -157,6 +195,15 @@ function twinOf({ file }: SpringDocument, earlier: Definition | undefined): Defi
 
 function differ(a: Definition, b: Definition): boolean {
   return !isDeepStrictEqual(a.values, b.values);
+}
+
+/** Whether the later of two documents wins only if both spell a name alike. Between other namespaces, Spring's client decides. */
+function needsOneSpelling(a: Definition, b: Definition): boolean {
+  const [earlier, later] =
+    a.position < b.position ? [a.document, b.document] : [b.document, a.document];
+  return (
+    earlier !== later && (sourceOf(earlier) === sourceOf(later) || mayBeMisordered(earlier, later))
+  );
 }
 
 /** Whether one request can get both documents, and rank the namespace of `earlier` higher although Spring does not. */

@@ -128,7 +128,8 @@ function withVariable(key: string, value: Buffer, later: Buffer | undefined): Bu
   return copy;
 }
 
-function variableOf(key: string): string {
+/** Returns the environment variable that overrides a key. */
+export function variableOf(key: string): string {
   return propertyOf(key).replaceAll("]", "").toUpperCase().replace(/\W/gu, "_");
 }
 
