@@ -35,7 +35,7 @@ const ELECTION_MS = 3000;
 export function registerStatusCommand(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "status")
     .description(
-      "show the status of each endpoint and of the leader; exits with 5 if there is no leader",
+      "show the status of each endpoint and of the leader; exits with 5 if the config group has no leader",
     )
     .action((options: AdminCommandOptions) => showStatus(context, options));
 }
