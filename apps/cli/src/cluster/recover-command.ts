@@ -1,11 +1,15 @@
-import { ClusterAdmin, CONFIG_GROUP_ID, type ClusterStatus } from "@dt/cluster";
+import { ClusterAdmin, CONFIG_GROUP_ID, GroupAdmin, type ClusterStatus } from "@dt/cluster";
 import {
   applyClusterRecovery,
   finishClusterRecovery,
+  PARTITION_KIND,
   planClusterRecovery,
+  wantedGroups,
   type ClusterPlan,
   type GroupChoice,
 } from "@dt/cluster/internal";
+import { TopicAdmin } from "@dt/mq/broker";
+import { restoreQueues } from "@dt/mq/internal";
 import type { RaftClient } from "@dt/raft";
 import type { Command } from "commander";
 import { positiveInteger, splitList } from "../arguments.ts";
@@ -77,11 +81,30 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<vo
       );
     }
     const finished = await finishClusterRecovery(raft, timeout);
-    return finished === null
-      ? { status: await requireRecovered(raft, options), footer: ALREADY_RECOVERED }
-      : { status: finished, footer: RECOVERED };
+    const recovered = finished ?? (await requireRecovered(raft, options));
+    await restoreQueueSettings(raft, timeout);
+    return { status: recovered, footer: finished === null ? ALREADY_RECOVERED : RECOVERED };
   });
   await printRows(context, options, status.groups, footer);
+}
+
+/** Gives each emptied partition the queue settings of its topic's other partitions. */
+async function restoreQueueSettings(raft: RaftClient, timeoutMs: number): Promise<void> {
+  const emptied = new Set(
+    wantedGroups(await new GroupAdmin(raft, { timeoutMs }).list()).flatMap(({ groupId, entry }) =>
+      entry.kind === PARTITION_KIND && entry.emptiedMs !== undefined ? groupId : [],
+    ),
+  );
+  const topics = emptied.size === 0 ? [] : await new TopicAdmin(raft, { timeoutMs }).list();
+  for (const { name, entry } of topics) {
+    if (
+      !(entry instanceof Error) &&
+      entry.state === "ready" &&
+      entry.groups.some((id) => emptied.has(id))
+    ) {
+      await restoreQueues(raft, name, entry.groups, emptied);
+    }
+  }
 }
 
 /** For a run that has found nothing to do. Throws a usage error unless the nodes in `--confirm` are removed, and every group is available. */

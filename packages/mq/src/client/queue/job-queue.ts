@@ -179,8 +179,15 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
       FINISHED_STATES.forEach((state) => (details[state] += each.details?.[state] ?? 0));
       details.isExact &&= each.details?.isExact === true;
     }
+    const limits = { ...limitsOf(required(all[0], "the status of partition 0").settings) };
+    // A limit holds only if every partition enforces it. One that has started empty may not.
+    for (const name of ["concurrency", "rate", "keyConcurrency"] as const) {
+      if (all.some(({ settings }) => settings[name] === null)) {
+        limits[name] = null;
+      }
+    }
     return {
-      ...limitsOf(required(all[0], "the status of partition 0").settings),
+      ...limits,
       isPaused: all.every(({ settings }) => settings.isPaused),
       deadLetterTopic: this.#deadLetterTopic ?? deadLetterTopicOf(all),
       ...counts,
