@@ -18,6 +18,7 @@ import { runDt } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
 import { makeLevel5 } from "./level-5.ts";
 import { makeLevel6 } from "./level-6.ts";
+import { makeLevel7 } from "./level-7.ts";
 import { makeServices } from "./make-services.ts";
 import { packDirectory } from "./packed-directory.ts";
 
@@ -45,6 +46,7 @@ try {
   writeFileSync(join(output, "albums.gz"), packDirectory(join(scratch, "albums")));
   await makeLevel5(join(scratch, "level-5"), output);
   await makeLevel6(join(scratch, "level-6"), output);
+  await makeLevel7(join(scratch, "level-7"), output);
   writeNotes(join(scratch, "notes"));
   await searchNotes(join(scratch, "notes"));
   writeFileSync(join(output, "notes.gz"), packDirectory(join(scratch, "notes")));
@@ -52,7 +54,7 @@ try {
   rmSync(scratch, { recursive: true, force: true });
 }
 
-/** A node that was killed: its snapshot and log, a snapshot file of it, its exports, and its tree. */
+/** A node that was killed: its snapshot and log, its exports, and its tree. */
 async function makeNode(): Promise<void> {
   const settings = {
     storage: { segmentBytes: 65_536 },

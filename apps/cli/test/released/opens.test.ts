@@ -33,6 +33,7 @@ import { readLevel3, ROUNDS } from "./level-3.ts";
 import { readLevel4 } from "./level-4.ts";
 import { readLevel5 } from "./level-5.ts";
 import { readLevel6 } from "./level-6.ts";
+import { drawTickets, readLevel7 } from "./level-7.ts";
 import { LOW_LEVELS, readLowLevel } from "./low-levels.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
@@ -50,15 +51,6 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   test("a node's directory opens whole", async () => {
     const directory = await unpacked(stored("node.gz"));
     expect(await treeIn(directory)).toEqual(expectedTree());
-  });
-
-  test("a snapshot file restores a cluster", async () => {
-    const cluster = await prepareNode();
-    await restore(stored("snapshot.file"), cluster, cluster.clusterId, cluster.directory);
-    await cluster.start();
-    await cluster.waitUntilServing();
-    const read = await dt(["kv", "get", "app/db/host", "--endpoints", cluster.endpoints]);
-    expect(read.stdout).toContain("10.0.0.5");
   });
 
   test("the logs of many groups open with what is in their journal only", async () => {
@@ -106,7 +98,23 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   });
 });
 
-describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0", "0.5.0", "0.6.0"])(
+const BEFORE_1_0 = versions.map(({ name }) => name).filter((name) => !/^[1-9]\d*\./u.test(name));
+
+test.each(BEFORE_1_0)("a snapshot file of %s restores a cluster", async (version) => {
+  const cluster = await prepareNode();
+  await restore(
+    join(RELEASED, version, "snapshot.file"),
+    cluster,
+    cluster.clusterId,
+    cluster.directory,
+  );
+  await cluster.start();
+  await cluster.waitUntilServing();
+  const read = await dt(["kv", "get", "app/db/host", "--endpoints", cluster.endpoints]);
+  expect(read.stdout).toContain("10.0.0.5");
+});
+
+describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0", "0.5.0", "0.6.0", "1.0.0"])(
   "the services of %s",
   (version) => {
     const stored = (name: string): string => join(RELEASED, version, name);
@@ -178,7 +186,7 @@ describe.each(["a21dfb20", "2cc2ba62", "0.3.0", "b04252e8", "0.4.0", "0.5.0", "0
   },
 );
 
-describe.each(["0.3.0", "b04252e8", "0.4.0", "0.5.0", "0.6.0"])(
+describe.each(["0.3.0", "b04252e8", "0.4.0", "0.5.0", "0.6.0", "1.0.0"])(
   "the replicated services of %s",
   (version) => {
     async function expectBookings(
@@ -205,7 +213,7 @@ describe.each(["0.3.0", "b04252e8", "0.4.0", "0.5.0", "0.6.0"])(
   },
 );
 
-describe.each(["0.4.0", "0.5.0", "0.6.0"])("the logged effects of %s", (version) => {
+describe.each(["0.4.0", "0.5.0", "0.6.0", "1.0.0"])("the logged effects of %s", (version) => {
   const stored = (name: string): string => join(RELEASED, version, name);
 
   test.each(["kept", "lost"])(
@@ -228,7 +236,7 @@ describe.each(["0.4.0", "0.5.0", "0.6.0"])("the logged effects of %s", (version)
   );
 });
 
-describe.each(["0.5.0", "0.6.0"])("feature level 5 of %s", (version) => {
+describe.each(["0.5.0", "0.6.0", "1.0.0"])("feature level 5 of %s", (version) => {
   const stored = (name: string): string => join(RELEASED, version, name);
   const expected = (name: string): object => JSON.parse(readFileSync(stored(name), "utf8"));
 
@@ -244,8 +252,8 @@ describe.each(["0.5.0", "0.6.0"])("feature level 5 of %s", (version) => {
   });
 });
 
-describe("feature level 6 of 0.6.0", () => {
-  const stored = (name: string): string => join(RELEASED, "0.6.0", name);
+describe.each(["0.6.0", "1.0.0"])("feature level 6 of %s", (version) => {
+  const stored = (name: string): string => join(RELEASED, version, name);
 
   test.each(["logs", "snapshots"])("a recovered node opens from its %s", async (source) => {
     const cluster = await startPacked(stored(`level-6-${source}.gz`));
@@ -264,6 +272,23 @@ describe("feature level 6 of 0.6.0", () => {
     const reader = await RecordingReader.open(stored("calls.recording"));
     onTestFinished(() => reader.close());
     expect(await reader.next()).toMatchObject({ metadata: { text: "one" } });
+  });
+});
+
+describe("feature level 7 of 1.0.0", () => {
+  const stored = (name: string): string => join(RELEASED, "1.0.0", name);
+  const expected = (name: string): object => JSON.parse(readFileSync(stored(name), "utf8"));
+
+  test.each(["logs", "snapshots"])("a node opens from its %s", async (source) => {
+    const cluster = await startPacked(stored(`level-7-${source}.gz`));
+    expect(await readLevel7(cluster)).toMatchObject(expected("level-7.json"));
+  });
+
+  test("a state machine has the random values that its writes have logged", async () => {
+    expect(await drawTickets(await unpacked(stored("tickets.gz")), ["cleo"])).toEqual({
+      ...expected("tickets.json"),
+      cleo: expect.any(Number),
+    });
   });
 });
 
