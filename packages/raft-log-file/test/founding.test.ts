@@ -4,7 +4,7 @@ import { freePorts } from "@dt/raft/testing/internal";
 import { QUICK, until } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
 import { DataDirectory } from "../src/directory/data-directory.ts";
-import { readText, writeText } from "../src/fs/file-io.ts";
+import { readSmallFile, readText, writeText } from "../src/fs/file-io.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
 
 const ALL = [1, 2, 3];
@@ -182,6 +182,18 @@ test("an only initial member on a network grows only after it has restarted with
   await one.stop();
   await expect(site.start(1, [1])).rejects.toThrow(/DT_RAFT_INITIAL_MEMBERS.*has other nodes/u);
   expect(await (await site.leaderOf([await site.start(1, []), two])).add()).toBe(3);
+});
+
+test("a node that began alone does not lead alone again after its log has lost the growth", async () => {
+  const site = await makeSite();
+  await site.stop(await site.found([1]));
+  const disk = site.disks.get(1)!;
+  const before = disk.clone();
+  await site.stop(await site.grow());
+  for (const path of before.paths().filter((each) => /\/data\/1\/(status|log\/)/u.test(each))) {
+    disk.plant(path, (await readSmallFile(before, path))!);
+  }
+  await expect(site.start(1, [])).rejects.toThrow("DT_RAFT_INITIAL_MEMBERS");
 });
 
 test("a removed node of an earlier cluster does not stop the next one", async () => {

@@ -292,6 +292,22 @@ describe("feature level 7 of 1.0.0", () => {
   });
 });
 
+test("a single node of 0.6.0 refuses to start without members, and then opens with them", async () => {
+  const path = await unpacked(join(RELEASED, "0.6.0", "node.gz"));
+  const { clusterId, nodeId } = (await readIdentity(nodeFileSystem, path))!;
+  {
+    await using data = await DataDirectory.open({ path, clusterId, nodeId });
+    const listen = { host: "127.0.0.1", port: 1 };
+    await using server = new RaftServer({ clusterId, nodeId, members: [], listen });
+    const storage = { log: data.log(1), snapshots: data.snapshots(1) };
+    await expect(
+      server.addGroup({ groupId: 1, stateMachine: new KvStateMachine(), ...storage }),
+    ).rejects.toThrow("start this release once with the earlier list");
+  }
+  const tree = JSON.parse(readFileSync(join(RELEASED, "0.6.0", "tree.json"), "utf8"));
+  expect(await treeIn(path)).toEqual(tree);
+});
+
 test.each(LOW_LEVELS)("a node that maxLevel held at %i opens, and its jobs run", async (level) => {
   const stored = join(RELEASED, "0.6.0", `max-level-${level}`);
   const cluster = await startPacked(`${stored}.gz`);
