@@ -540,8 +540,8 @@ it("keeps a property as text, unless the schema requires another type", async ()
 
 it("rejects an env file that would not override an earlier file", async () => {
   const { code, stderr } = await publish("ignored", {
-    "a.yaml": "db: {host: a, pool: 1}\nhosts: [a]",
-    "b.env": "DB_HOST=b\nDB_POOL=1\nHOSTS_0=b\nOTHER=b",
+    "a.yaml": "db: {host: a, pool: 1, user: '${DB_USER:me}'}\nhosts: [a]",
+    "b.env": "DB_HOST=b\nDB_POOL=1\nDB_USER=b\nHOSTS_0=b\nOTHER=b",
   });
   expect([code, stderr.match(/(?<=would not override )\S+/gu)]).toEqual([
     2,

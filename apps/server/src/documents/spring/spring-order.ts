@@ -132,7 +132,10 @@ export class SpringOrder {
     return settings.flatMap(({ own, property, name, value }) => {
       const earlier = (own.isVariable ? byName.get(name) : undefined)?.find(
         (other) =>
-          !other.own.isVariable && other.own.position < own.position && other.value !== value,
+          !other.own.isVariable &&
+          other.own.position < own.position &&
+          other.value !== value &&
+          !hasPlaceholder(other.value, property),
       );
       if (earlier === undefined) {
         return [];
@@ -215,4 +218,9 @@ function mayBeMisordered(earlier: SpringDocument, later: SpringDocument): boolea
   const isByRequest = earlier.fileProfile !== "" && earlier.fileProfile !== later.fileProfile;
   const isSameProfile = earlier.profile === later.profile && earlier.application === SHARED;
   return areServedTogether && earlier.profile !== "" && !isByRequest && !isSameProfile;
+}
+
+/** Whether a value reads a variable in Spring's syntax, as `${DB_HOST:localhost}` does. */
+function hasPlaceholder(value: unknown, variable: string): boolean {
+  return [":", "}"].some((end) => String(value).includes(`\${${variable}${end}`));
 }
