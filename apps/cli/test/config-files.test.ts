@@ -540,12 +540,12 @@ it("keeps a property as text, unless the schema requires another type", async ()
 
 it("rejects an env file that would not override an earlier file", async () => {
   const { code, stderr } = await publish("ignored", {
-    "a.yaml": "db: {host: a, pool: 1, user: '${DB_USER:me}'}\nhosts: [a]",
-    "b.env": "DB_HOST=b\nDB_POOL=1\nDB_USER=b\nHOSTS_0=b\nOTHER=b",
+    "a.yaml": "db: {host: a, pool: 1, user: '${DB_USER:me}'}\nhosts: [a]\nmaxSize: 1",
+    "b.env": "MAX_SIZE=2\nDB_HOST=b\nDB_POOL=1\nDB_USER=b\nHOSTS_0=b\nOTHER=b",
   });
   expect([code, stderr.match(/(?<=would not override )\S+/gu)]).toEqual([
     2,
-    ["db.host", "hosts[0]"],
+    ["maxSize", "db.host", "hosts[0]"],
   ]);
 });
 

@@ -123,7 +123,8 @@ export class SpringOrder {
         Array.from(own.keys, ([property, key]) => ({
           own,
           property,
-          name: `${source}\n${variableOf(key)}`,
+          // Spring binds POOL_MAXSIZE and POOL_MAX_SIZE to one setting.
+          name: `${source}\n${variableOf(key).replaceAll("_", "")}`,
           value: own.values.get(property.slice(unit.length)),
         })),
       ),
