@@ -56,6 +56,22 @@ for (const { state, seats } of VARIANTS) {
       expect(await client.book({ seat: -1, user: "ann" })).toBe(count + 1);
     });
 
+    test("a service that began on one node gets a replica on each of two added nodes", async () => {
+      const cluster = await Cluster.start(Seats, 1);
+      const client = await cluster.connect(Seats);
+      await client.book({ seat: 1, user: "ann" });
+      await using raft = new RaftClient({ endpoints: cluster.endpoints });
+      for (const [at, port] of (await freePorts(2)).entries()) {
+        const nodeId = at + 2;
+        await cluster.run(nodeId, Seats, { members: [], listen: `127.0.0.1:${port}` });
+        await new ClusterAdmin(raft, TIMEOUT).addNode({ nodeId, host: "127.0.0.1", port });
+      }
+      await new ClusterAdmin(raft, TIMEOUT).widen();
+      await cluster.lead(3);
+      expect(cluster.group(3)?.configuration.voters).toEqual([1, 2, 3]);
+      expect(await client.count()).toBe(1);
+    });
+
     test.each(["running", "stopped"])("a backup of %s nodes restores every write", async (kind) => {
       const cluster = await Cluster.start(Seats, 1, SMALL_LOG);
       const client = await cluster.connect(Seats);

@@ -82,7 +82,10 @@ export interface ReplicaOptions
   readonly listen?: string | HostPort | undefined;
   /** The address at which others reach this node. Default: its address in `members`, or else `listen`. */
   readonly advertise?: string | HostPort | undefined;
-  /** The number of replicas with which each shard is created. Default: all members for one shard, and up to three for several. */
+  /**
+   * The number of replicas with which each shard is created. Default: all members for one shard, and three for several.
+   * A shard that begins on fewer than three nodes gets its missing replicas from `dt cluster add` or `ClusterAdmin.widen`.
+   */
   readonly replicas?: number | undefined;
   /**
    * Every node also has the key-value tree of `dt/kv`, which it keeps in memory. This rejects its commands with DT_RPC_DENIED, except
@@ -236,7 +239,8 @@ async function createShards(
         const admin = new GroupAdmin(client.raft);
         // A group that an operator has removed is not created again.
         if ((await admin.get(groupId + shard)) === null) {
-          await admin.add({ groupId: groupId + shard, kind: name, members });
+          const wanted = Math.max(length, Math.min(replicas ?? Infinity, SHARD_REPLICAS));
+          await admin.add({ groupId: groupId + shard, kind: name, members, replicas: wanted });
         }
       }
       shard++;

@@ -14,7 +14,7 @@ export function growthProblem(
   const decides =
     cluster === undefined || (groupId === cluster.groupId && cluster.hasSeed !== true);
   return members.length === 1 && decides && !isLoopback(self.host)
-    ? `node ${self.nodeId} lists only itself as an initial member, so it would found a second cluster if it lost its data; restart it with cluster.join in place of cluster.members (members: [] in a program), and with advertise set to ${addressText(self)}`
+    ? `node ${self.nodeId} lists only itself as an initial member, so it would found a second cluster if it lost its data; restart it with cluster.join in place of cluster.members (members: [] in a program), its id, listen, and advertise set to ${addressText(self)}`
     : undefined;
 }
 
