@@ -42,7 +42,8 @@ let isWatching = false;
 
 /** Call it for each write. Warns once if computations occupy the pool. Nothing runs while nothing is written. */
 export function watchThreadPool(): void {
-  if (!isWatching) {
+  // Bun lacks `threadCpuUsage`.
+  if (!isWatching && "threadCpuUsage" in process) {
     isWatching = true;
     setTimeout(probe, PROBE_DELAY_MS).unref();
   }
