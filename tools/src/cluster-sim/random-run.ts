@@ -20,7 +20,11 @@ const EPISODES = 3;
 /** Whether each makes reads fail. */
 const DAMAGES = { corruption: false, "bad-sector": true };
 
-const LAYOUTS = { pods: { nodes: 5, hasPods: true, observers: 0 }, secured: { isSecured: true } };
+const LAYOUTS = {
+  pods: { nodes: 5, hasPods: true, observers: 0 },
+  observers: { nodes: 5, hasPods: false, observers: 2 },
+  secured: { isSecured: true },
+};
 const FIXED_IDS = { hasPods: false, nodes: 3, observers: 0 };
 /** What the first procedure needs of the layout. */
 const NEEDS: Record<string, Partial<Layout>> = {

@@ -122,8 +122,9 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
     failure: /^messages: group-from-latest skipped/u,
     story: /--confirm .*group [2-4]\b.* will start empty/u,
-    focus: ["pods", "messages", "recover"],
-    seed: 2009,
+    // On five voters, every survivor has a replica of each coordinator.
+    focus: ["observers", "messages", "recover", "reset"],
+    seed: 12,
   },
   {
     id: "moved-replica-frees-no-space",
