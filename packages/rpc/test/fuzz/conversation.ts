@@ -10,7 +10,8 @@ import type { Frames } from "./mutation.ts";
 
 /** Makes calls of each kind in sequence, and tolerates their failures. */
 export async function converse(client: RpcClient): Promise<number> {
-  await client.connect();
+  // A retry would meet the same corrupt handshake until the timeout.
+  await client.connect({ timeoutMs: 0 });
   const calls = [
     client.call(ECHO, 0, 0, writeText, "hello", readText),
     client.call(ECHO, 0, 60_000, writeText, "x".repeat(150), readText),
