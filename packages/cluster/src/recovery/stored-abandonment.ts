@@ -12,7 +12,7 @@ const RETRY_MS = 250;
 
 /** Passes the file, if there is one, to the leader, and then deletes it. Never rejects. */
 export async function passOnAbandonment(parts: SurvivorParts): Promise<void> {
-  const { configGroup, client, directory, logger } = parts;
+  const { raft, configGroup, client, directory, logger } = parts;
   const file = join(directory.path, ABANDONMENT_FILE);
   for (let logged = ""; configGroup.stopped === null; await sleep(RETRY_MS, null, { ref: false })) {
     try {
@@ -20,8 +20,12 @@ export async function passOnAbandonment(parts: SurvivorParts): Promise<void> {
       if (text === null) {
         return;
       }
-      const [abandon, leader] = [ABANDONMENT.parse(JSON.parse(text)), configGroup.leader()];
-      if (leader !== null) {
+      const abandon = ABANDONMENT.parse(JSON.parse(text));
+      // The stored address is outdated if the leader has moved.
+      const leader = [raft.advertised, ...raft.transport.links.reached()].find(
+        ({ nodeId }) => nodeId === configGroup.leader()?.nodeId,
+      );
+      if (leader !== undefined) {
         await askSurvivor(client.raft, leader, RESPONSE_MS, { abandon, mustBeSilent: false });
         return await directory.fileSystem.remove(file);
       }
