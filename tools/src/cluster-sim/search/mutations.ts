@@ -353,9 +353,9 @@ export const MUTATIONS: readonly Mutation[] = [
         replace: "        handleCall(attempt, handler);\n        this.#hasCalls = true;",
       },
     ],
-    failure: /^machine: write \d+ has the rows/u,
-    focus: ["machine", "balance", "lost-responses"],
-    seed: 1,
+    failure: /^keys: the \w+ of \S+ returned \d+, but was watched at/u,
+    focus: ["keys", "locks", "balance", "lost-responses", "transfers"],
+    seed: 3,
   },
   {
     id: "vote-ignores-uncommitted-entries",
