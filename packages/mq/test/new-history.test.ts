@@ -378,6 +378,28 @@ test("a seek holds if the coordinator learns of the partition's history afterwar
   await expect.poll(() => seen.texts).toEqual(["new 2"]);
 });
 
+test("a seek that a first restore overtakes skips no new message", async () => {
+  const { mq, members, save, restore, send, published } = await start();
+  await send("kept", 1);
+  await save();
+  await send("lost", 2);
+  await using raft = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+  const groups = new ConsumerGroups({
+    async call(command, ...rest) {
+      if (command === MqCommand.commit) {
+        await restore();
+        await send("new", 3);
+        await until(published);
+      }
+      return raft.call(command, ...rest);
+    },
+  });
+  await groups.seek("g", "t", "latest");
+  const seen = follow(mq.group("g", "t", QUIET));
+  await expect.poll(() => seen.texts.at(-1)).toBe("new 2");
+  expect(seen.texts).toEqual(["new 0", "new 1", "new 2"]);
+});
+
 /** Delays the entries of coordinators as a slow disk does. `release` proposes them in order. */
 function delayCoordinators() {
   // oxlint-disable-next-line typescript/unbound-method -- it is applied to its group

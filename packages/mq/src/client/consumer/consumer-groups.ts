@@ -12,6 +12,7 @@ import {
   type GroupDescription,
 } from "../../group/group-request.ts";
 import { lookupOf } from "../../group/topic-names.ts";
+import { historyTermOf } from "../../history.ts";
 import { rejectionReason } from "../../rejection.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveClientOptions } from "../client-options.ts";
@@ -96,7 +97,8 @@ export class ConsumerGroups {
     const targets = await Promise.all(
       wanted.map(async (each) => {
         const groupId = groupIds[each] as number;
-        const historyTerm = await this.#historyTerm(groupId);
+        // The coordinator may know another history when the commit arrives.
+        const historyTerm = historyTermOf(await findHistories(this.#channel, groupId));
         const offset = await this.#find(topic, each, groupId, to);
         return { partition: each, offset, groupId, historyTerm };
       }),
@@ -120,11 +122,6 @@ export class ConsumerGroups {
     if (!reply.isDeleted) {
       throw new MqError({ code: "DT_MQ_GROUP_UNKNOWN", group });
     }
-  }
-
-  /** The coordinator may learn of a new history only later, and would then lower an offset that lacks its term. */
-  async #historyTerm(groupId: number): Promise<number | undefined> {
-    return (await findHistories(this.#channel, groupId)).at(-1)?.term;
   }
 
   async #find(
