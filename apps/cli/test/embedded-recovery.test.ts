@@ -282,5 +282,5 @@ test("a recovery does not take a node without data for a survivor", async () => 
     .poll(() => server.stdout + server.stderr)
     .toContain("waiting for all initial members");
   const { stderr } = await attempt(`cluster recover --endpoints ${endpoints} --timeout 1s`);
-  expect(stderr).toContain("no node responds");
+  expect(stderr).toContain("no node with data responds");
 });
