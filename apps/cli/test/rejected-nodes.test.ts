@@ -73,7 +73,7 @@ it("dt cluster status shows a node whose login is rejected", async () => {
   await rejected.start();
 });
 
-it("dt cluster status shows a node that is rejected for its wiped disk", async () => {
+it("dt cluster status shows a node that is rejected for its wiped disk, and dt cluster add fails", async () => {
   await cluster.waitUntilServing();
   await rejected.kill("SIGTERM");
   rmSync(rejected.dataDir, { recursive: true });
@@ -88,4 +88,10 @@ it("dt cluster status shows a node that is rejected for its wiped disk", async (
     "node 2 has no connection to node 3: DT_RAFT_WRONG_STORE",
   );
   expect(status).toContain("its data directory was replaced");
+  const login = ["--user", "node", "--password-file", RIGHT];
+  const added = await run(["cluster", "add", `3=${rejected.host}:${rejected.port}`, ...login], {
+    env: { DT_ENDPOINTS: cluster.endpoints },
+  });
+  expect(added.code).not.toBe(CliExit.ok);
+  expect(added.stderr).toContain("node 3: is a member, but has another data directory");
 });

@@ -11,7 +11,8 @@ const RESPONSE_MS = 2000;
 /**
  * Checks the addresses that a membership change would store. Rejects with DT_SERVER_WRONG_NODE if another node responds at
  * one, and with DT_RAFT_MEMBERS_INVALID if a member does not respond at its new address, which would cut it off.
- * A new node may still be starting. The change itself waits for it. The members in `named` must respond also at their old address.
+ * A new node may still be starting. The change itself waits for it. The members in `named` must respond also at their old address,
+ * and must still have their data.
  */
 export async function checkAddresses(
   raft: RaftClient,
@@ -41,4 +42,35 @@ export async function checkAddresses(
     }
   };
   await Promise.all(wanted.map(check));
+  const ids = wanted.flatMap((node) =>
+    named.includes(node.nodeId) && known.get(node.nodeId) === formatAddress(node)
+      ? node.nodeId
+      : [],
+  );
+  await checkStores(raft, members, ids, Math.min(timeoutMs, RESPONSE_MS));
+}
+
+/** A wiped member responds to clients. Only the other members know that it has lost its data. */
+async function checkStores(
+  raft: RaftClient,
+  members: readonly Member[],
+  ids: readonly number[],
+  timeoutMs: number,
+): Promise<void> {
+  const ask = async (member: Member): Promise<void> => {
+    const status = await connectToNode(raft, member, timeoutMs)
+      .then(() => raft.status(member, timeoutMs))
+      // Any member that responds is enough.
+      .catch(() => null);
+    const wiped = status?.refusals.find(
+      ({ nodeId, code }) => ids.includes(nodeId) && code === "DT_RAFT_WRONG_STORE",
+    );
+    if (wiped !== undefined) {
+      throw invalidMembers(
+        `node ${wiped.nodeId}: is a member, but has another data directory than before; start it with that directory, or give it a new id and use dt cluster replace`,
+      );
+    }
+  };
+  const others = members.filter(({ nodeId }) => !ids.includes(nodeId));
+  await Promise.all(ids.length === 0 ? [] : others.map(ask));
 }
