@@ -219,6 +219,7 @@ export const FULL_ONLY = [
   "apps/bench/test/workloads",
   "packages/rpc/test/fuzz/fuzz.memory",
   "tools/test/checkout",
+  "tools/test/installed-from-git",
   "tools/test/release/artifacts",
 ];
 
