@@ -1,7 +1,8 @@
-import type { Member, RaftClient } from "@dt/raft";
+import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { formatAddress } from "../address.ts";
 import { errorCode } from "../error-code.ts";
 import { ServerError } from "../errors.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { connectToNode } from "../status/node-reports.ts";
 import { invalidMembers } from "./admin-errors.ts";
 
@@ -42,35 +43,28 @@ export async function checkAddresses(
     }
   };
   await Promise.all(wanted.map(check));
-  const ids = wanted.flatMap((node) =>
-    named.includes(node.nodeId) && known.get(node.nodeId) === formatAddress(node)
-      ? node.nodeId
-      : [],
+  const staying = wanted.filter(
+    (node) => named.includes(node.nodeId) && known.get(node.nodeId) === formatAddress(node),
   );
-  await checkStores(raft, members, ids, Math.min(timeoutMs, RESPONSE_MS));
+  if (staying.length > 0) {
+    await checkStores(raft, staying, timeoutMs);
+  }
 }
 
-/** A wiped member responds to clients. Only the other members know that it has lost its data. */
+/** A wiped member responds to clients. A refusal does not say which side is wrong, so only those of the leader count. */
 async function checkStores(
   raft: RaftClient,
   members: readonly Member[],
-  ids: readonly number[],
   timeoutMs: number,
 ): Promise<void> {
-  const ask = async (member: Member): Promise<void> => {
-    const status = await connectToNode(raft, member, timeoutMs)
-      .then(() => raft.status(member, timeoutMs))
-      // Any member that responds is enough.
-      .catch(() => null);
-    const wiped = status?.refusals.find(
-      ({ nodeId, code }) => ids.includes(nodeId) && code === "DT_RAFT_WRONG_STORE",
+  const { leader } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status({ timeoutMs });
+  const refusals = leader ? (await raft.status(leader, timeoutMs)).refusals : [];
+  const wiped = members.find((member) =>
+    refusals.some(({ nodeId, code }) => nodeId === member.nodeId && code === "DT_RAFT_WRONG_STORE"),
+  );
+  if (wiped !== undefined) {
+    throw invalidMembers(
+      `node ${wiped.nodeId}: is a member, but has another data directory than before; start it with that directory, or give it a new id and use dt cluster replace`,
     );
-    if (wiped !== undefined) {
-      throw invalidMembers(
-        `node ${wiped.nodeId}: is a member, but has another data directory than before; start it with that directory, or give it a new id and use dt cluster replace`,
-      );
-    }
-  };
-  const others = members.filter(({ nodeId }) => !ids.includes(nodeId));
-  await Promise.all(ids.length === 0 ? [] : others.map(ask));
+  }
 }
