@@ -1,4 +1,6 @@
+import { rmSync } from "node:fs";
 import { ignore } from "@dt/codec/internal";
+import { DataDirectory } from "@dt/raft-log-file";
 import { RpcServer } from "@dt/rpc";
 import { TIMEOUT_MS } from "@dt/test-kit";
 import { expect, onTestFinished, test } from "vitest";
@@ -60,3 +62,28 @@ test.for(["before", "during"])(
     expect(await planClusterRecovery(raft, TIMEOUT_MS)).toMatchObject({ gone: [2, 3] });
   },
 );
+
+test("a joined node that is rebuilding its config replica does not count as empty", async () => {
+  const site = await Site.start(3);
+  await site.tree().put("kept", "1");
+  await site.replicated(1);
+  await site.stop();
+  const path = site.dataDir(3);
+  const directory = await DataDirectory.open({ path, clusterId: "shop", nodeId: 3 });
+  const log = directory.log(1);
+  await log.close();
+  await log.remove();
+  await directory.close();
+  const { host, port } = site.members[2]!;
+  const ask = () => askSurvivor(site.client(), { host, port }, TIMEOUT_MS);
+  site.options = { members: [], listen: { host, port } };
+  await site.start(3);
+  expect(await ask()).toMatchObject({
+    isEmpty: false,
+    replicas: [{ configuration: { members: [] } }],
+  });
+  await site.stop();
+  rmSync(path, { recursive: true });
+  await site.start(3);
+  expect(await ask()).toMatchObject({ isEmpty: true });
+});
