@@ -128,7 +128,7 @@ function randomWrite(seed: number) {
       () => list.reverse(),
       () => list.sort((a, b) => (typeof a).length - (typeof b).length),
       () => hold(list.indexOf(held)),
-      () => (fields[key()] = held),
+      () => (fields[key()] = Number.isNaN(held) ? 0 : held),
       () => hold(fields[key()]),
       () => Reflect.deleteProperty(fields, key()),
       () => hold(Object.keys(fields).join()),
@@ -300,6 +300,22 @@ test("__proto__ is an ordinary key", () => {
     (counts["__proto__"] = (counts["__proto__"] ?? 0) + 1);
   expect([commit(log, count), commit(log, count)]).toEqual(["1", "2"]);
   expect(Object.entries(log.state)).toEqual([["__proto__", 2]]);
+});
+
+test("arithmetic on a missing field fails the write, instead of storing NaN", () => {
+  const log = logOf({ stats: { sales: 0 } as { sales: number; refunds: number; mean?: number } });
+  const note = commit(log, ({ stats }) => {
+    stats.sales++;
+    stats.refunds += 5;
+  });
+  expect(note).toContain("would store NaN in the missing field refunds");
+  expect(log.state).toEqual({ stats: { sales: 0 } });
+  commit(log, ({ stats }) => {
+    stats.refunds ??= 0;
+    stats.refunds += 5;
+    stats.mean = NaN;
+  });
+  expect(log.state).toEqual({ stats: { sales: 0, refunds: 5, mean: NaN } });
 });
 
 test("a read returns copies, and its changes are undone", () => {
