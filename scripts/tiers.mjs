@@ -209,7 +209,7 @@ export const SHARED_EXCEPT = {
   ],
 };
 
-/** `.ci/run` omits these files without `--full`. They test the tooling and old releases, or soak. Each entry is the start of a path. */
+/** `.ci/run` omits these files without `--full`. They test the tooling, the release's artifacts and old releases, or soak. Each entry is the start of a path. */
 export const FULL_ONLY = [
   "apps/bench/test/compare-",
   "apps/bench/test/loads",
@@ -217,10 +217,16 @@ export const FULL_ONLY = [
   "apps/bench/test/released-service",
   "apps/bench/test/service-bench",
   "apps/bench/test/workloads",
+  "apps/server/test/e2e/queue-bounds",
+  "apps/server/test/robustness/disaster",
+  "apps/server/test/robustness/robustness",
   "packages/rpc/test/fuzz/fuzz.memory",
   "tools/test/checkout",
+  "tools/test/exam",
   "tools/test/installed-from-git",
-  "tools/test/release/artifacts",
+  "tools/test/pack",
+  "tools/test/release/",
+  "tools/test/released-manual",
 ];
 
 const ENTRIES = Object.entries(TIERS).flatMap(([tier, paths]) =>

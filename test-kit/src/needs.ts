@@ -27,6 +27,9 @@ export function needsPrograms(...programs: readonly string[]): Requirement {
 /** Skips the test or suite on other platforms. */
 export const NEEDS_LINUX: Requirement = needs("Linux", process.platform === "linux");
 
+/** Skips the test or suite unless `.ci/run --full` runs it, or `DT_FULL` is 1. */
+export const NEEDS_FULL: Requirement = needs("--full", process.env["DT_FULL"] === "1");
+
 /** Returns the path of a program on the PATH, or null. */
 export function findProgram(program: string): string | null {
   const paths = (process.env["PATH"] ?? "").split(delimiter).map((path) => join(path, program));

@@ -1,10 +1,11 @@
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { NEEDS_FULL } from "@dt/test-kit";
 import { afterAll, expect, test } from "vitest";
 import { describeFailures } from "../../src/cluster-sim/search/report.ts";
 import { Simulator } from "../../src/cluster-sim/search/simulator.ts";
 
-const SEEDS = Array.from({ length: process.env["DT_FULL"] === "1" ? 40 : 12 }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: NEEDS_FULL.skip ? 4 : 40 }, (_, at) => at + 1);
 /** A change to the code changes the story of every seed, so a few more may be needed for the last paths. */
 const LAST_SEED = 60;
 const MAIN = fileURLToPath(new URL("../../src/cluster-sim/main.js", import.meta.url));
@@ -25,16 +26,20 @@ async function expectNoNewFailure(seed: number) {
 
 test.each(SEEDS)("seed %i has no new failure", expectNoNewFailure, 0);
 
-test("the seeds reach every workload, fault, procedure and listed path", async () => {
-  for (
-    let seed = SEEDS.length + 1;
-    seed <= LAST_SEED && (reached.size === 0 || unreached().length > 0);
-    seed++
-  ) {
-    await expectNoNewFailure(seed);
-  }
-  expect(unreached()).toEqual([]);
-}, 0);
+test(
+  "the seeds reach every workload, fault, procedure and listed path",
+  { ...NEEDS_FULL, timeout: 0 },
+  async () => {
+    for (
+      let seed = SEEDS.length + 1;
+      seed <= LAST_SEED && (reached.size === 0 || unreached().length > 0);
+      seed++
+    ) {
+      await expectNoNewFailure(seed);
+    }
+    expect(unreached()).toEqual([]);
+  },
+);
 
 test("the command repeats a run that followed other seeds, also in another time zone", async () => {
   const focus = [

@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { freePorts } from "@dt/raft/testing/internal";
-import { needs, TIMEOUT_MS, until } from "@dt/test-kit";
+import { NEEDS_FULL, TIMEOUT_MS, until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { Terminal } from "../guides/terminal.ts";
@@ -19,7 +19,7 @@ const NAME = "@loopback/engine";
 const REPOSITORY = "git+https://example.invalid/engine.git";
 const PUBLISH = 'node "$ROOT"/scripts/release/publish.mjs';
 const PACKAGES = fs.readdirSync(join(root, "packages")).length + 1;
-const FULL = { ...needs("--full", process.env["DT_FULL"] === "1"), timeout: 10 * TIMEOUT_MS };
+const FULL = { ...NEEDS_FULL, timeout: 10 * TIMEOUT_MS };
 const read = (...path: string[]): string => fs.readFileSync(join(...path), "utf8");
 
 async function sh(cwd: string, script: string, base = userEnv): Promise<string> {
