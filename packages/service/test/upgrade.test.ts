@@ -159,6 +159,22 @@ describe("state in memory", () => {
     expect(await client.all()).toEqual({ sales: 3, fees: 12 });
   });
 
+  test("gets a new field of a nested object", async () => {
+    const version = (stats: Shop) =>
+      defineService({
+        name: "shop",
+        state: () => ({ stats: { ...stats } }),
+        methods: ({ write }) => ({
+          sell: write(({ stats: own }) => (own.sales++, "fees" in stats && (own.fees! += 5), own)),
+        }),
+      });
+    const cluster = await Cluster.start(version({ sales: 0 }), 1);
+    const client = await cluster.connect(version({ sales: 0 }));
+    await client.sell();
+    await cluster.run(1, version({ sales: 0, fees: 0 }));
+    expect(await client.sell()).toEqual({ sales: 2, fees: 5 });
+  });
+
   test.for([
     ["a new state", ({ sales, ...rest }: Shop) => ({ ...rest, total: sales })],
     ["a promise", () => Promise.reject(new Error("late"))],

@@ -96,6 +96,33 @@ test("a version's new field is readable at once, and reaches replicas of the old
   await expect.poll(() => machines[2]!.state).toEqual({ stock: 5, sold: [1] });
 });
 
+test("existing state gets a new nested field once, and no field that a write has deleted", async () => {
+  type Shop = { stats: Record<string, number>; stock: Record<string, number> | null };
+  const version = (state: Shop) =>
+    createStateMachine({
+      state,
+      apply(own, name: string) {
+        own.stats[name]! += 5;
+        delete own.stats["old"];
+        own.stock = null;
+      },
+    });
+  const next = () => version({ stats: { sales: 0, old: 1, refunds: 0 }, stock: { pears: 1 } });
+  const machines = [version({ stats: { sales: 0, old: 1 }, stock: {} }), next(), next()];
+  const { groups } = await start(machines);
+  await machines[0]!.write("sales");
+  await expect
+    .poll(() => machines[1]!.state)
+    .toEqual({ stats: { sales: 5, refunds: 0 }, stock: null });
+  await groups[0]!.transferLeadership(2);
+  await machines[1]!.write("refunds");
+  await groups[1]!.transferLeadership(3);
+  await machines[2]!.write("refunds");
+  await expect
+    .poll(() => machines[0]!.state)
+    .toEqual({ stats: { sales: 5, refunds: 10 }, stock: null });
+});
+
 test("a state that a command of level 6 has made unsavable stays readable, and writes name the cause", async () => {
   const machine = createStateMachine({
     state: [] as URL[],

@@ -93,7 +93,7 @@ export function defineService<M extends Methods>(
 ): ReplicatedService<M>;
 /**
  * Defines a replicated service whose state is in memory. A write runs on the leader, and the log carries its changes, so methods can change
- * between versions. `state` creates the initial state of a new shard; existing ones get its new top-level fields, and change otherwise only through `migrations`. It may contain plain objects, arrays, maps, sets, dates and typed arrays, but no other classes or functions.
+ * between versions. `state` creates the initial state of a new shard; existing ones get its new fields, also those of nested plain objects, and change otherwise only through `migrations`. It may contain plain objects, arrays, maps, sets, dates and typed arrays, but no other classes or functions.
  */
 export function defineService<State extends object, M extends Methods>(
   options: ReplicatedOptions<State, M> & { readonly state: () => State },

@@ -128,7 +128,7 @@ function randomWrite(seed: number) {
       () => list.reverse(),
       () => list.sort((a, b) => (typeof a).length - (typeof b).length),
       () => hold(list.indexOf(held)),
-      () => (fields[key()] = Number.isNaN(held) ? 0 : held),
+      () => (fields[key()] = held),
       () => hold(fields[key()]),
       () => Reflect.deleteProperty(fields, key()),
       () => hold(Object.keys(fields).join()),
@@ -302,20 +302,23 @@ test("__proto__ is an ordinary key", () => {
   expect(Object.entries(log.state)).toEqual([["__proto__", 2]]);
 });
 
-test("arithmetic on a missing field fails the write, instead of storing NaN", () => {
-  const log = logOf({ stats: { sales: 0 } as { sales: number; refunds: number; mean?: number } });
-  const note = commit(log, ({ stats }) => {
-    stats.sales++;
-    stats.refunds += 5;
-  });
-  expect(note).toContain("would store NaN in the missing field refunds");
-  expect(log.state).toEqual({ stats: { sales: 0 } });
-  commit(log, ({ stats }) => {
-    stats.refunds ??= 0;
-    stats.refunds += 5;
-    stats.mean = NaN;
-  });
-  expect(log.state).toEqual({ stats: { sales: 0, refunds: 5, mean: NaN } });
+test("a snapshot of commands gets new top-level fields, and none that it may have deleted", () => {
+  const log = logOf<object>({ users: { admin: 1 }, stats: { sales: 0 } });
+  Object.assign(log, { state: { users: {} }, fields: ["users"] });
+  log.addNewTopLevelFields();
+  expect([log.state, log.hasNewFields]).toEqual([{ users: {}, stats: { sales: 0 } }, false]);
+});
+
+test("an initial state with random names or a cycle has no new fields", () => {
+  let count = 0;
+  const create = () => {
+    const state = { rooms: { [++count]: {} as object } };
+    state.rooms[count] = state;
+    return state;
+  };
+  const log = new ChangeLog(create, (message) => new Error(message));
+  log.fields = [...log.fields];
+  expect(log.hasNewFields).toBe(false);
 });
 
 test("a read returns copies, and its changes are undone", () => {

@@ -3,9 +3,10 @@ import { serialize } from "node:v8";
 import { readPartHead } from "../effects/parts.ts";
 import { restoreValue } from "../objects/restore-value.ts";
 import { StateCheck } from "../objects/state-check.ts";
-import { DIRECT, type Fields, Kind, kindOf } from "./access.ts";
+import { DIRECT, type Fields, Kind } from "./access.ts";
 import { Draft } from "./draft.ts";
 import { ChangeEncoder, type Changes } from "./encode-changes.ts";
+import { fieldsOf, type InitialField, objectWithout } from "./initial-fields.ts";
 import { Journal } from "./journal.ts";
 import { fieldsOfNewState, hasFields } from "./new-state.ts";
 import { replayChanges } from "./replay-changes.ts";
@@ -103,17 +104,19 @@ export class ChangeLog<State extends object, Note> {
   readonly #toError: ToError;
   #state: State;
   #view: State | null = null;
-  /** The top-level fields of every initial state that the log knows. */
+  /** The fields of every initial state that the log knows, by id. Each is added only once, so a write can delete it. */
   #fields: readonly string[];
   /** The other fields of this version's initial state. Reads see them before the log has added them. */
-  #newFields: [name: string, value: unknown][] = [];
+  #newFields: InitialField[] = [];
+  readonly #ownFields: ReadonlySet<string>;
   readonly #initial: () => State;
 
   /** `initial` creates this version's initial state. `toError` creates the error of a write that breaks a rule. */
   constructor(initial: () => State, toError: ToError) {
     this.#initial = initial;
     this.#state = initial();
-    this.#fields = Object.keys(this.#state);
+    this.#fields = fieldsOf(this.#state).map(({ id }) => id);
+    this.#ownFields = new Set(this.#fields);
     this.#toError = toError;
   }
 
@@ -143,13 +146,11 @@ export class ChangeLog<State extends object, Note> {
   }
 
   set fields(fields: readonly string[]) {
-    const known = new Set(fields);
-    const initial = this.#initial();
     this.#fields = fields;
-    this.#newFields =
-      kindOf(initial) === Kind.object
-        ? Object.entries(initial).filter(([name]) => !known.has(name))
-        : [];
+    // A name that differs with each call of `initial` is not a field.
+    this.#newFields = fieldsOf(this.#initial(), new Set(fields)).filter(({ id }) =>
+      this.#ownFields.has(id),
+    );
     this.#view = null;
   }
 
@@ -159,10 +160,19 @@ export class ChangeLog<State extends object, Note> {
 
   /** Gives `state`, or its draft, the new fields that it lacks. Returns the next value of `fields`. */
   addNewFields(state: State): string[] {
-    for (const [name, value] of this.#missingFields()) {
-      (state as Fields)[name] = value;
+    for (const field of this.#newFields) {
+      const object = objectWithout(state, field);
+      if (object !== null) {
+        object[field.name] = field.value;
+      }
     }
-    return [...this.#fields, ...this.#newFields.map(([name]) => name)];
+    return [...new Set([...this.#fields, ...this.#ownFields])];
+  }
+
+  /** For a snapshot of a log of commands, which lists only top-level fields. Its state may have lost the others, so they are not added. */
+  addNewTopLevelFields(): void {
+    this.#newFields = this.#newFields.filter(({ parents }) => parents.length === 0);
+    this.fields = this.addNewFields(this.#state);
   }
 
   /** A deep copy of the state. Throws if a snapshot could not hold it. */
@@ -233,16 +243,13 @@ export class ChangeLog<State extends object, Note> {
 
   #draft(): Draft {
     const draft = new Draft(this.#state, new Journal());
-    if (this.hasNewFields) {
-      for (const [name, value] of this.#missingFields()) {
-        draft.journal.set(this.#state, draft.root.kind, name, value);
+    for (const field of this.#newFields) {
+      const object = objectWithout(this.#state, field);
+      if (object !== null) {
+        draft.journal.set(object, Kind.object, field.name, field.value);
       }
     }
     return draft;
-  }
-
-  #missingFields(): [name: string, value: unknown][] {
-    return this.#newFields.filter(([name]) => !Object.hasOwn(this.#state, name));
   }
 }
 

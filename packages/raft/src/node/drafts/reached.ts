@@ -40,8 +40,6 @@ export class Reached implements ProxyHandler<object> {
   id = -1;
   /** Set only on the state itself, once the user's code has copied its properties. */
   isSpread = false;
-  /** The last property that the user's code has read, and that the object lacks. */
-  #missingKey: string | symbol | null = null;
 
   constructor(draft: Draft, target: object, kind: Kind, parent: Reached | null, key: unknown) {
     this.draft = draft;
@@ -67,7 +65,6 @@ export class Reached implements ProxyHandler<object> {
     if (key === CONTENTS) {
       return kind === Kind.map ? new Map(entries(this)) : new Set(keys(this));
     }
-    this.#missingKey = kind === Kind.object ? key : null;
     // A key from an input must not reach the prototype.
     return key === "__proto__"
       ? undefined
@@ -108,11 +105,6 @@ export class Reached implements ProxyHandler<object> {
   set(_: object, key: string | symbol, value: unknown): boolean {
     if (typeof key === "symbol" || this.kind > Kind.array) {
       throw new TypeError(`a snapshot cannot store the property ${String(key)} of this object`);
-    }
-    if (key === this.#missingKey && Number.isNaN(value) && this.#own(key) === ABSENT) {
-      throw new TypeError(
-        `the write would store NaN in the missing field ${key}; give the field a value first, because existing state gets only the new top-level fields of the initial state`,
-      );
     }
     const isLength = this.kind === Kind.array && key === "length";
     this.draft.set(this, key, isLength ? Number(value) : value);

@@ -19,7 +19,8 @@ import { reopenCall } from "../../node/sessions/session-call.ts";
 export interface StateMachineOptions<State, Command, Result> {
   /**
    * The initial state, which is copied. It may contain primitives, plain objects, arrays, maps, sets, dates and typed arrays, but no
-   * class instances. The first write logs it. From then on, a later version of it can only add top-level fields.
+   * class instances. The first write logs it. From then on, a later version of it can only add fields, also to nested plain objects.
+   * Existing state gets each new field once, so the names of fields must not be random.
    */
   readonly state: State;
   /**

@@ -16,7 +16,7 @@ import { comparedPart, DECLINED, type Outcome, outcomeOfThrown } from "./outcome
 /** The `bizType` of an entry. */
 export const EntryKind = { command: 0, changes: 1, part: 2 } as const;
 
-/** The outcome of a command, or the top-level fields that the state has from this entry on. */
+/** The outcome of a command, or the fields that the state has from this entry on. */
 export type Note =
   | readonly [commandCrc: number, text: string]
   | { readonly fields: readonly string[] };
@@ -141,7 +141,7 @@ export class ObjectReplica<State extends object> {
     this.#checksum = checksum;
     if (format === COMMANDS_FORMAT) {
       // The commands that follow have run on a state with the new fields.
-      this.log.fields = this.log.addNewFields(state);
+      this.log.addNewTopLevelFields();
     }
   }
 
