@@ -408,7 +408,7 @@ export class JobQueue<Info extends JobInfo = JobInfo, Result = unknown> {
   /**
    * Changes the given settings for all workers, and creates the queue if necessary. `concurrency` and
    * `rate.max` must be at least the number of partitions. Added partitions receive the settings and a pause.
-   * They can move keys and ids, so let the queue empty before you add them.
+   * They can move keys and ids, so let the queue empty before you add them. A running worker finds them within a minute.
    */
   async configure(settings: Partial<QueueSettings>): Promise<void> {
     const change = definedFields(resolveOptions(settings, NO_SETTINGS, SETTINGS_RULES));
