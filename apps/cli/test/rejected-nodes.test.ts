@@ -89,9 +89,12 @@ it("dt cluster status shows a node that is rejected for its wiped disk, and dt c
   );
   expect(status).toContain("its data directory was replaced");
   const login = ["--user", "node", "--password-file", RIGHT];
-  const added = await run(["cluster", "add", `3=${rejected.host}:${rejected.port}`, ...login], {
-    env: { DT_ENDPOINTS: cluster.endpoints },
-  });
-  expect(added.code).not.toBe(CliExit.ok);
-  expect(added.stderr).toContain("node 3: is a member, but has another data directory");
+  for (const role of [[], ["--observer"]]) {
+    const node = `3=${rejected.host}:${rejected.port}`;
+    const added = await run(["cluster", "add", node, ...role, ...login], {
+      env: { DT_ENDPOINTS: cluster.endpoints },
+    });
+    expect(added.code).not.toBe(CliExit.ok);
+    expect(added.stderr).toContain("node 3: is a member, but has another data directory");
+  }
 });

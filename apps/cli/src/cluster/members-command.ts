@@ -173,10 +173,10 @@ async function checkTarget(
 ): Promise<void> {
   const [members, wanted] = [membersOf(before), membersOf(target)];
   // Nothing else waits for a node that is a voter already.
-  const named = only.filter((id) =>
+  const staying = only.filter((id) =>
     [before, target].every(({ voters }) => voters.some(({ nodeId }) => nodeId === id)),
   );
-  await checkAddresses(client, members, wanted, time.leftMs(), named);
+  await checkAddresses(client, members, wanted, time.leftMs(), staying, only);
   const omitted = members.filter(({ nodeId }) => !wanted.some((each) => each.nodeId === nodeId));
   if (omitted.length === 0 || target.voters.length === 0) {
     return;

@@ -12,20 +12,21 @@ const RESPONSE_MS = 2000;
 /**
  * Checks the addresses that a membership change would store. Rejects with DT_SERVER_WRONG_NODE if another node responds at
  * one, and with DT_RAFT_MEMBERS_INVALID if a member does not respond at its new address, which would cut it off.
- * A new node may still be starting. The change itself waits for it. The members in `named` must respond also at their old address,
- * and must still have their data.
+ * A new node may still be starting. The change itself waits for it. The members in `voters` must respond also at their old address.
+ * Those in `named` must still have their data.
  */
 export async function checkAddresses(
   raft: RaftClient,
   members: readonly Member[],
   wanted: readonly Member[],
   timeoutMs: number,
-  named: readonly number[] = [],
+  voters: readonly number[] = [],
+  named: readonly number[] = voters,
 ): Promise<void> {
   const known = new Map(members.map((member) => [member.nodeId, formatAddress(member)]));
   const check = async (node: Member): Promise<void> => {
     const [before, address] = [known.get(node.nodeId), formatAddress(node)];
-    if (before === address && !named.includes(node.nodeId)) {
+    if (before === address && !voters.includes(node.nodeId)) {
       return;
     }
     try {
@@ -64,7 +65,7 @@ async function checkStores(
   );
   if (wiped !== undefined) {
     throw invalidMembers(
-      `node ${wiped.nodeId}: is a member, but has another data directory than before; start it with that directory, or give it a new id and use dt cluster replace`,
+      `node ${wiped.nodeId}: is a member, but has another data directory than before; start it with that directory, or run dt cluster remove ${wiped.nodeId}, and add it with a new id and an empty directory`,
     );
   }
 }
