@@ -96,6 +96,13 @@ describe("settings", () => {
     );
   });
 
+  it("without a local copy wait as long as connect does", async () => {
+    const [port = 0] = await freePorts(1);
+    await using away = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
+    const lonely = new KvClient(away, { groupId: GROUP_ID });
+    await expect(openSettings(lonely, { schema, namespace: "web" })).rejects.toThrow("10000 ms");
+  });
+
   it("follow publications and rollbacks, not drafts", async () => {
     const releases = new Releases(kv, "back");
     const settings = await follow("back");

@@ -20,7 +20,7 @@ export interface SettingsOptions<T> {
    * It has a checksum, and only its owner can read it. It is ignored if a cluster with another ID responds. Default: none.
    */
   readonly file?: string | undefined;
-  /** Milliseconds to wait for the cluster at startup before starting from `file`, or failing without one. Default 5000. */
+  /** Milliseconds to wait for the cluster at startup before starting from `file`, or failing without one. Default 5000 with `file`, and 10,000 without. */
   readonly timeoutMs?: number | undefined;
   /** An outage after startup is reported within this many milliseconds. The client sends a read every half of this time. Default 10,000. */
   readonly staleMs?: number | undefined;

@@ -33,7 +33,8 @@ import type { SettingsOptions } from "./settings-options.ts";
 
 /** The maximum delay of a timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
-const TIMEOUT_MS = 5000;
+/** The default wait at startup. Without a file, it is that of every `connect`. */
+const TIMEOUT_MS = { withFile: 5000, withoutFile: 10_000 };
 const STALE_MS = 10_000;
 const KEEPING = "keeping the current settings";
 /** How long `leave` waits for the cluster. */
@@ -230,7 +231,8 @@ export class Settings<T> {
       void layer.follow(this.#closing.signal);
     }
     const waiting = new AbortController();
-    const timeoutMs = Math.min(this.#options.timeoutMs ?? TIMEOUT_MS, MAX_TIMER_MS);
+    const defaultMs = this.#file === null ? TIMEOUT_MS.withoutFile : TIMEOUT_MS.withFile;
+    const timeoutMs = Math.min(this.#options.timeoutMs ?? defaultMs, MAX_TIMER_MS);
     const signal = AbortSignal.any([waiting.signal, this.#closing.signal]);
     const late = pause(timeoutMs, undefined, { signal }).catch(ignore);
     // Unlike a watch, a failed read names its cause, such as a rejected login.
