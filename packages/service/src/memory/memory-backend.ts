@@ -6,6 +6,7 @@ import {
   ChangeLog,
   classOf,
   inspectState,
+  type FieldTree,
   type PendingParts,
   restoreValue,
   snapshotOf,
@@ -17,13 +18,13 @@ import type { Backend, Migration, Storage, WriteStart } from "../replica/backend
 import type { Progress } from "../replica/progress.ts";
 
 /** The encoded result of a write; or the capabilities that an upgrade enables, and `ChangeLog.fields`. */
-export type Note = string | readonly [enables: readonly string[], fields: readonly string[]];
+export type Note = string | readonly [enables: readonly string[], fields: FieldTree];
 
 type Snapshot = [
   progress: string,
   state: object,
   pendingParts?: PendingParts | null,
-  fields?: readonly string[],
+  fields?: FieldTree,
 ];
 
 /** Keeps the state in memory. */

@@ -4,6 +4,7 @@ import { seededIntegers } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { partHead, partsOf } from "../effects/parts.ts";
 import { ChangeLog } from "./change-log.ts";
+import type { FieldTree } from "./initial-fields.ts";
 
 const logOf = <State extends object>(state: State) =>
   new ChangeLog<State, string>(
@@ -302,23 +303,32 @@ test("__proto__ is an ordinary key", () => {
   expect(Object.entries(log.state)).toEqual([["__proto__", 2]]);
 });
 
-test("a snapshot of commands gets new top-level fields, and none that it may have deleted", () => {
-  const log = logOf<object>({ users: { admin: 1 }, stats: { sales: 0 } });
-  Object.assign(log, { state: { users: {} }, fields: ["users"] });
-  log.addNewTopLevelFields();
-  expect([log.state, log.hasNewFields]).toEqual([{ users: {}, stats: { sales: 0 } }, false]);
+test("a field that was no plain object gets none of its items back, but later fields", () => {
+  const deploy = (from: { state: object; fields: FieldTree }, state: object) => {
+    const log = Object.assign(logOf(state), { state: from.state, fields: from.fields });
+    expect(log.hasNewFields).toBe(true);
+    log.fields = JSON.parse(JSON.stringify(log.addNewFields(log.state)));
+    expect(log.hasNewFields).toBe(false);
+    return log;
+  };
+  const { fields } = logOf({ users: new Map([["admin", 1]]) });
+  const migrated = deploy({ state: { users: { bob: 1 } }, fields }, { users: { admin: 1 } });
+  expect(migrated.state).toEqual({ users: { bob: 1 } });
+  const later = deploy(migrated, { users: { admin: 1, guest: 0 } });
+  expect(later.state).toEqual({ users: { bob: 1, guest: 0 } });
 });
 
-test("an initial state with random names or a cycle has no new fields", () => {
+test("a random name in an initial state with a cycle is not added", () => {
   let count = 0;
   const create = () => {
     const state = { rooms: { [++count]: {} as object } };
     state.rooms[count] = state;
     return state;
   };
-  const log = new ChangeLog(create, (message) => new Error(message));
-  log.fields = [...log.fields];
-  expect(log.hasNewFields).toBe(false);
+  const [first, second] = [1, 2].map(() => new ChangeLog(create, (text) => new Error(text)));
+  Object.assign(second!, { state: first!.state, fields: first!.fields });
+  second!.fields = second!.addNewFields(second!.state);
+  expect([Object.keys(second!.state.rooms), second!.hasNewFields]).toEqual([["1"], false]);
 });
 
 test("a read returns copies, and its changes are undone", () => {

@@ -6,7 +6,13 @@ import { StateCheck } from "../objects/state-check.ts";
 import { DIRECT, type Fields, Kind } from "./access.ts";
 import { Draft } from "./draft.ts";
 import { ChangeEncoder, type Changes } from "./encode-changes.ts";
-import { fieldsOf, type InitialField, objectWithout } from "./initial-fields.ts";
+import {
+  type FieldPath,
+  fieldsOf,
+  type FieldTree,
+  mergeFields,
+  objectAt,
+} from "./initial-fields.ts";
 import { Journal } from "./journal.ts";
 import { fieldsOfNewState, hasFields } from "./new-state.ts";
 import { replayChanges } from "./replay-changes.ts";
@@ -104,19 +110,22 @@ export class ChangeLog<State extends object, Note> {
   readonly #toError: ToError;
   #state: State;
   #view: State | null = null;
-  /** The fields of every initial state that the log knows, by id. Each is added only once, so a write can delete it. */
-  #fields: readonly string[];
+  /** The fields of every initial state that the log knows. Each is added only once, so a write can delete it. */
+  #fields: FieldTree;
+  readonly #ownFields: FieldTree;
+  /** `#fields` with `#ownFields`. */
+  #allFields: FieldTree;
   /** The other fields of this version's initial state. Reads see them before the log has added them. */
-  #newFields: InitialField[] = [];
-  readonly #ownFields: ReadonlySet<string>;
+  #newFields: (FieldPath & { readonly value: unknown })[] = [];
   readonly #initial: () => State;
 
   /** `initial` creates this version's initial state. `toError` creates the error of a write that breaks a rule. */
   constructor(initial: () => State, toError: ToError) {
     this.#initial = initial;
     this.#state = initial();
-    this.#fields = fieldsOf(this.#state).map(({ id }) => id);
-    this.#ownFields = new Set(this.#fields);
+    this.#ownFields = fieldsOf(this.#state);
+    this.#fields = this.#ownFields;
+    this.#allFields = this.#ownFields;
     this.#toError = toError;
   }
 
@@ -141,38 +150,31 @@ export class ChangeLog<State extends object, Note> {
   }
 
   /** See `#fields`. The entry that adds fields must list them in its note, and a snapshot must have them. */
-  get fields(): readonly string[] {
+  get fields(): FieldTree {
     return this.#fields;
   }
 
-  set fields(fields: readonly string[]) {
+  set fields(fields: FieldTree) {
+    const added: FieldPath[] = [];
     this.#fields = fields;
-    // A name that differs with each call of `initial` is not a field.
-    this.#newFields = fieldsOf(this.#initial(), new Set(fields)).filter(({ id }) =>
-      this.#ownFields.has(id),
-    );
+    this.#allFields = mergeFields(fields, this.#ownFields, added);
+    const initial = added.length === 0 ? {} : this.#initial();
+    this.#newFields = added.flatMap(({ parents, name }) => {
+      const object = objectAt(initial, parents) ?? {};
+      // A name that differs with each call of `initial` is not a field.
+      return Object.hasOwn(object, name) ? { parents, name, value: object[name] } : [];
+    });
     this.#view = null;
   }
 
   get hasNewFields(): boolean {
-    return this.#newFields.length > 0;
+    return this.#allFields !== this.#fields;
   }
 
   /** Gives `state`, or its draft, the new fields that it lacks. Returns the next value of `fields`. */
-  addNewFields(state: State): string[] {
-    for (const field of this.#newFields) {
-      const object = objectWithout(state, field);
-      if (object !== null) {
-        object[field.name] = field.value;
-      }
-    }
-    return [...new Set([...this.#fields, ...this.#ownFields])];
-  }
-
-  /** For a snapshot of a log of commands, which lists only top-level fields. Its state may have lost the others, so they are not added. */
-  addNewTopLevelFields(): void {
-    this.#newFields = this.#newFields.filter(({ parents }) => parents.length === 0);
-    this.fields = this.addNewFields(this.#state);
+  addNewFields(state: State): FieldTree {
+    this.#forMissingFields(state, (object, name, value) => (object[name] = value));
+    return this.#allFields;
   }
 
   /** A deep copy of the state. Throws if a snapshot could not hold it. */
@@ -243,13 +245,24 @@ export class ChangeLog<State extends object, Note> {
 
   #draft(): Draft {
     const draft = new Draft(this.#state, new Journal());
-    for (const field of this.#newFields) {
-      const object = objectWithout(this.#state, field);
-      if (object !== null) {
-        draft.journal.set(object, Kind.object, field.name, field.value);
-      }
+    if (this.hasNewFields) {
+      this.#forMissingFields(this.#state, (object, name, value) =>
+        draft.journal.set(object, Kind.object, name, value),
+      );
     }
     return draft;
+  }
+
+  #forMissingFields(
+    state: State,
+    add: (object: Fields, name: string, value: unknown) => unknown,
+  ): void {
+    for (const { parents, name, value } of this.#newFields) {
+      const object = objectAt(state, parents);
+      if (object !== null && !Object.hasOwn(object, name)) {
+        add(object, name, value);
+      }
+    }
   }
 }
 

@@ -1,40 +1,66 @@
 import { type Fields, isObject } from "./access.ts";
 
-/** A field of an initial state, or of a plain object that plain objects lead to from there. */
-export interface InitialField {
-  /** The name of a top-level field, or the JSON of a nested field's path. It is in the log. */
-  readonly id: string;
+/** The fields of initial states, as the log stores them. The name of a plain object comes with the object's own fields. */
+export type FieldTree = readonly FieldEntry[];
+type FieldEntry = string | readonly [name: string, fields: FieldTree];
+
+export interface FieldPath {
   readonly parents: readonly string[];
   readonly name: string;
-  readonly value: unknown;
 }
 
-/** Lists the fields of a state. With `known`, it lists only the other ones, and not the fields inside them. */
-export function fieldsOf(state: object, known?: ReadonlySet<string>): InitialField[] {
-  const found: InitialField[] = [];
-  const objects = new Map<Fields, readonly string[]>(isPlain(state) ? [[state, []]] : []);
-  for (const [object, parents] of objects) {
-    for (const [name, value] of Object.entries(object)) {
-      const path = [...parents, name];
-      const id = parents.length === 0 ? name : JSON.stringify(path);
-      if (known?.has(id) !== true) {
-        found.push({ id, parents, name, value });
-      }
-      if (known?.has(id) !== false && isPlain(value)) {
-        objects.getOrInsert(value, path);
-      }
-    }
+/** An object that the state has in several places is a plain object only in the first one. */
+export function fieldsOf(state: unknown, seen: Set<object> = new Set()): FieldTree {
+  if (!isPlain(state)) {
+    return [];
   }
-  return found;
+  seen.add(state);
+  return Object.entries(state).map(([name, value]) =>
+    isPlain(value) && !seen.has(value) ? [name, fieldsOf(value, seen)] : name,
+  );
 }
 
-/** Returns the object of `state` that lacks the field. Returns null if it has the field, or if a write has deleted or replaced it. */
-export function objectWithout(state: object, { parents, name }: InitialField): Fields | null {
+export function nameOf(entry: FieldEntry): string {
+  return typeof entry === "string" ? entry : entry[0];
+}
+
+/**
+ * Returns the fields of both trees, or `known` itself if it has all. `added` receives the new fields of the objects that `known` has.
+ * It receives none inside a field that was no plain object, because a migration may have converted a collection that has lost them.
+ */
+export function mergeFields(
+  known: FieldTree,
+  own: FieldTree,
+  added: FieldPath[],
+  parents: readonly string[] = [],
+): FieldTree {
+  const merged = new Map(known.map((entry) => [nameOf(entry), entry]));
+  let isChanged = false;
+  for (const entry of own) {
+    const name = nameOf(entry);
+    const old = merged.get(name);
+    let next = old ?? entry;
+    if (old === undefined) {
+      added.push({ parents, name });
+    } else if (typeof entry !== "string" && typeof old === "string") {
+      next = entry;
+    } else if (typeof entry !== "string" && typeof old !== "string") {
+      const fields = mergeFields(old[1], entry[1], added, [...parents, name]);
+      next = fields === old[1] ? old : [name, fields];
+    }
+    isChanged ||= next !== old;
+    merged.set(name, next);
+  }
+  return isChanged ? [...merged.values()] : known;
+}
+
+/** Returns the plain object that `parents` lead to in a state or its draft. Returns null if a write has deleted or replaced it. */
+export function objectAt(state: object, parents: readonly string[]): Fields | null {
   let object: unknown = state;
   for (const parent of parents) {
     object = isPlain(object) && Object.hasOwn(object, parent) ? object[parent] : null;
   }
-  return isPlain(object) && !Object.hasOwn(object, name) ? object : null;
+  return isPlain(object) ? object : null;
 }
 
 /** Unlike `kindOf`, it also accepts a draft's view of such an object. */

@@ -94,7 +94,7 @@ export class CommandWriter<State extends object> implements EffectSource<Job, ne
   #fieldsEntry(batch: ChangeBatch<State, Note>, seed: string): Buffer {
     const { log } = this.#replica;
     if (log.head !== "") {
-      let fields: string[] = [];
+      let { fields } = log;
       batch.run((state) => void (fields = log.addNewFields(state)), encodeResult);
       return batch.entry(seed, { fields });
     }

@@ -6,6 +6,7 @@ import { decodeJson, encodeJson } from "@dt/codec/internal";
 import { CHANGES_LEVEL } from "../../entry/level-payload.ts";
 import { RaftError } from "../../errors.ts";
 import { ChangeLog, type PendingParts } from "../../node/drafts/change-log.ts";
+import { type FieldTree, nameOf } from "../../node/drafts/initial-fields.ts";
 import { inspectState } from "../../node/objects/inspect-state.ts";
 import { snapshotOf } from "../../node/objects/object-snapshot.ts";
 import { restoreValue } from "../../node/objects/restore-value.ts";
@@ -17,9 +18,7 @@ import { comparedPart, DECLINED, type Outcome, outcomeOfThrown } from "./outcome
 export const EntryKind = { command: 0, changes: 1, part: 2 } as const;
 
 /** The outcome of a command, or the fields that the state has from this entry on. */
-export type Note =
-  | readonly [commandCrc: number, text: string]
-  | { readonly fields: readonly string[] };
+export type Note = readonly [commandCrc: number, text: string] | { readonly fields: FieldTree };
 
 type Apply<State> = (
   state: State,
@@ -31,7 +30,7 @@ type Snapshot<State> = [
   format: number,
   checksum: number,
   state: State,
-  fields: readonly string[],
+  fields: FieldTree,
   head?: string,
   pendingParts?: PendingParts | null,
 ];
@@ -118,7 +117,7 @@ export class ObjectReplica<State extends object> {
     const { state, head, pendingParts, fields } = this.log;
     const snapshot: Snapshot<State> =
       level < CHANGES_LEVEL
-        ? [COMMANDS_FORMAT, this.#checksum, state, fields]
+        ? [COMMANDS_FORMAT, this.#checksum, state, fields.map((entry) => nameOf(entry))]
         : [CHANGES_FORMAT, this.#checksum, state, fields, head, pendingParts];
     this.canSave = true;
     return snapshotOf(
@@ -141,7 +140,7 @@ export class ObjectReplica<State extends object> {
     this.#checksum = checksum;
     if (format === COMMANDS_FORMAT) {
       // The commands that follow have run on a state with the new fields.
-      this.log.addNewTopLevelFields();
+      this.log.fields = this.log.addNewFields(state);
     }
   }
 
