@@ -1,4 +1,5 @@
 import { messageOf } from "@dt/codec/internal";
+import { MAX_CLOCK_OFFSET_MS } from "@dt/raft/internal";
 import { MqError } from "../errors.ts";
 import { inTimeZone, isFixedTime, type NextTime } from "./local-time.ts";
 
@@ -9,7 +10,7 @@ const SKEW_MS = 5000;
 export interface Progress {
   /** The occurrences up to this time were sent or skipped. */
   readonly afterMs: number;
-  /** The occurrences between these times were skipped. If a clock that was ahead returns there, they are due again. */
+  /** The occurrences between these times were skipped. If a clock that was ahead returns there, they are due again. The first time is 0 for those before the schedule's creation. */
   readonly skipped: readonly [afterMs: number, beforeMs: number] | null;
   /** The occurrences from the first to the second time were sent while the clock was ahead. */
   readonly early: readonly [firstMs: number, lastMs: number] | null;
@@ -29,7 +30,9 @@ export function isAhead({ afterMs }: Progress, nowMs: number): boolean {
 
 /** Returns the progress after a correction of the clock, or null if no skipped occurrence is due again. */
 export function rewind({ afterMs, skipped, rewinds }: Progress, nowMs: number): Progress | null {
-  return skipped === null || skipped[1] <= nowMs + SKEW_MS
+  // Each leader's time may differ from the median. That alone must not make occurrences from before the schedule's creation due.
+  const toleranceMs = skipped?.[0] === 0 ? 2 * MAX_CLOCK_OFFSET_MS : SKEW_MS;
+  return skipped === null || skipped[1] <= nowMs + toleranceMs
     ? null
     : {
         afterMs: Math.max(nowMs, skipped[0]),

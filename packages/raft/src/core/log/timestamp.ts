@@ -4,7 +4,7 @@ import { Role } from "../output.ts";
 import type { Peer } from "../replication/progress.ts";
 
 /** If a node's clock is further than this from the median of the clocks, it uses the median. */
-const MAX_OFF_MS = 60_000;
+export const MAX_CLOCK_OFFSET_MS = 60_000;
 
 /** Returns the timestamp for the entries that the leader appends now. */
 export function nextTimestamp(s: CoreState): number {
@@ -26,7 +26,9 @@ export function groupTimeMs(s: CoreState, nowMs: number, wallMs: number): number
     // Only a leader receives the members' clocks.
     agreed = s.role === Role.leader ? medianOffsetMs(s, own, nowMs) : own;
   }
-  return Math.abs(own - agreed) > MAX_OFF_MS ? Math.max(0, Math.round(nowMs + agreed)) : wallMs;
+  return Math.abs(own - agreed) > MAX_CLOCK_OFFSET_MS
+    ? Math.max(0, Math.round(nowMs + agreed))
+    : wallMs;
 }
 
 /**
@@ -45,7 +47,8 @@ function medianOffsetMs(s: CoreState, own: number, nowMs: number): number {
   }
   const lower = offsets[(count - 1) >> 1] as number;
   const upper = offsets[count >> 1] as number;
-  const isSetBack = upper - lower > MAX_OFF_MS && nowMs + lower < s.log.lastStampMs - MAX_OFF_MS;
+  const isSetBack =
+    upper - lower > MAX_CLOCK_OFFSET_MS && nowMs + lower < s.log.lastStampMs - MAX_CLOCK_OFFSET_MS;
   return isSetBack ? upper : lower;
 }
 
