@@ -128,7 +128,7 @@ export interface StateBuilders<State> {
   /**
    * A synchronous method that changes the state. It runs on the leader, possibly several times, and one run counts. If it throws, it changes nothing.
    *
-   * In memory, the objects of the state are proxies, which `structuredClone` rejects. For `isDeepStrictEqual`, copy a map or a set first. Dates and
+   * In memory, the objects of the state are proxies, which `structuredClone` rejects. Dates and
    * typed arrays are copies, whose changes count. A call that reaches a typed array copies all of it.
    */
   readonly write: WriteBuilder<State>;

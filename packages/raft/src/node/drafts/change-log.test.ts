@@ -357,3 +357,38 @@ test("maps and sets have their newer methods, and can be compared", () => {
   });
   expect([note, log.state.map]).toEqual(["[[1,2],false,true]", new Map([["key", [1]]])]);
 });
+
+test("maps and sets equal plain ones with the same contents", () => {
+  const create = (tag: string) => ({ byId: new Map([[{ id: 1 }, new Set([tag, { n: 1 }])]]) });
+  const { view } = logOf(create("a"));
+  const compare = (plain: object) => [
+    isDeepStrictEqual(view, plain),
+    isDeepStrictEqual(plain, view),
+  ];
+  expect([compare(create("a")), compare(create("b")), compare({ byId: new Map() })]).toEqual([
+    [true, true],
+    [false, false],
+    [false, false],
+  ]);
+});
+
+test("native functions read the contents of a map or a set, or fail", () => {
+  const { map, set } = logOf({ map: new Map([["a", 1]]), set: new Set([1, 2]) }).view;
+  expect([new Map(map), new Set(set), Array.from(set), Object.fromEntries(map)]).toEqual([
+    new Map([["a", 1]]),
+    new Set([1, 2]),
+    [1, 2],
+    { a: 1 },
+  ]);
+  const plain = new Set([2, 3]);
+  expect([[...plain.union(set)], [...plain.intersection(set)], [...plain.union(map)]]).toEqual([
+    [2, 3, 1],
+    [2],
+    [2, 3, "a"],
+  ]);
+  expect([inspect(map), inspect(set)]).toEqual(["Map(1) { 'a' => 1 }", "Set(2) { 1, 2 }"]);
+  for (const view of [map, set]) {
+    expect(() => structuredClone(view)).toThrow("could not be cloned");
+    expect(() => Reflect.set(view, "key", 1)).toThrow("cannot store the property key");
+  }
+});

@@ -10,8 +10,8 @@ export type Op = (typeof Op)[keyof typeof Op];
 export type Change = readonly [op: Op, target: Reached, ...values: unknown[]];
 
 /**
- * The state as one read or write sees it. The user's code gets a view of each object that it reaches: a proxy, or a copy of a
- * date or a typed array. Changes go through the journal, and are recorded. A closed draft is read-only.
+ * The state as one read or write sees it. The user's code gets a view of each object that it reaches: a proxy, a map or a set
+ * that forwards its methods, or a copy of a date or a typed array. Changes go through the journal, and are recorded. A closed draft is read-only.
  */
 export class Draft {
   readonly journal: Journal;

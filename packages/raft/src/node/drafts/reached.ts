@@ -5,12 +5,10 @@ import { ABSENT, type Fields, Kind } from "./access.ts";
 import type { Journal } from "./journal.ts";
 
 const REACHED = Symbol("reached");
-/** The only property of a map's or a set's proxy. Without it, `isDeepStrictEqual` would find any two of them equal. */
-const CONTENTS = Symbol("contents");
 /** A hidden property of the state. A spread asks for it, and `Object.keys` does not. */
 const SPREAD = Symbol("spread");
 
-/** What a proxy needs of its `Draft`, which documents these members. */
+/** What a view needs of its `Draft`, which documents these members. */
 interface Draft {
   readonly journal: Journal;
   viewOf(value: unknown, parent: Reached, key: unknown): unknown;
@@ -21,13 +19,13 @@ interface Draft {
   splice(reached: Reached, start: number, count: number, items: readonly unknown[]): unknown[];
 }
 
-/** Returns the handler of a proxy from any draft, or undefined for another object. */
+/** Finds the object of a view from any draft. Returns undefined for a date, a typed array, and anything that is not a view. */
 export function reachedBy(value: object): Reached | undefined {
   const reached = (value as Fields)[REACHED] as Reached | undefined;
   return reached?.view === value ? reached : undefined;
 }
 
-/** An object of the state that a draft has reached. It is also the handler of the object's proxy. */
+/** An object of the state that a draft has reached. For a plain object or an array, it is also the handler of the proxy. */
 export class Reached implements ProxyHandler<object> {
   readonly draft: Draft;
   readonly target: object;
@@ -59,16 +57,11 @@ export class Reached implements ProxyHandler<object> {
     if (value !== ABSENT) {
       return draft.viewOf(value, this, key);
     }
-    if (key === "size" && kind > Kind.array) {
-      return draft.journal.size(target);
-    }
-    if (key === CONTENTS) {
-      return kind === Kind.map ? new Map(entries(this)) : new Set(keys(this));
-    }
+    const method = kind === Kind.array ? ARRAY_METHODS.get(key) : undefined;
     // A key from an input must not reach the prototype.
     return key === "__proto__"
       ? undefined
-      : (METHODS[kind]?.get(key) ?? (Object.getPrototypeOf(target) as Fields)[key]);
+      : (method ?? (Object.getPrototypeOf(target) as Fields)[key]);
   }
 
   has(_: object, key: string | symbol): boolean {
@@ -80,7 +73,7 @@ export class Reached implements ProxyHandler<object> {
   }
 
   ownKeys(): (string | symbol)[] {
-    const names = this.kind > Kind.array ? [CONTENTS] : this.draft.journal.ownKeys(this.target);
+    const names = this.draft.journal.ownKeys(this.target);
     return this.parent === null && this.kind === Kind.object ? [...names, SPREAD] : names;
   }
 
@@ -89,8 +82,7 @@ export class Reached implements ProxyHandler<object> {
       this.isSpread = true;
       return { configurable: true };
     }
-    const own = this.#own(key);
-    if (own === ABSENT && (key !== CONTENTS || this.kind <= Kind.array)) {
+    if (this.#own(key) === ABSENT) {
       return undefined;
     }
     const isItem = this.kind !== Kind.array || key !== "length";
@@ -103,8 +95,8 @@ export class Reached implements ProxyHandler<object> {
   }
 
   set(_: object, key: string | symbol, value: unknown): boolean {
-    if (typeof key === "symbol" || this.kind > Kind.array) {
-      throw new TypeError(`a snapshot cannot store the property ${String(key)} of this object`);
+    if (typeof key === "symbol") {
+      rejectProperty(this.target, key);
     }
     const isLength = this.kind === Kind.array && key === "length";
     this.draft.set(this, key, isLength ? Number(value) : value);
@@ -113,7 +105,7 @@ export class Reached implements ProxyHandler<object> {
 
   deleteProperty(_: object, key: string | symbol): boolean {
     const isLength = this.kind === Kind.array && key === "length";
-    if (!isLength && this.kind <= Kind.array) {
+    if (!isLength) {
       this.draft.delete(this, key);
     }
     return !isLength;
@@ -132,13 +124,21 @@ export class Reached implements ProxyHandler<object> {
   }
 
   #own(key: string | symbol): unknown {
-    return this.kind > Kind.array ? ABSENT : this.draft.journal.get(this.target, this.kind, key);
+    return this.draft.journal.get(this.target, this.kind, key);
   }
+}
+
+function rejectProperty(_: object, key: string | symbol): never {
+  throw new TypeError(`a snapshot cannot store the property ${String(key)} of this object`);
 }
 
 function viewOf(reached: Reached): object {
   const { target, kind } = reached;
   switch (kind) {
+    case Kind.map:
+      return new MapView(reached);
+    case Kind.set:
+      return new SetView(reached);
     case Kind.date:
       return new Date(target as Date);
     case Kind.bytes:
@@ -155,9 +155,6 @@ function viewOf(reached: Reached): object {
 const PRINTABLE = {
   [inspect.custom](this: Fields): object {
     const reached = this[REACHED] as Reached;
-    if (reached.kind > Kind.array) {
-      return this[CONTENTS] as object;
-    }
     return reached.kind === Kind.array ? [...items(reached)] : { ...this };
   },
 };
@@ -298,6 +295,7 @@ const MAP = {
   getOrInsert: (reached: Reached, key: unknown, value: unknown) =>
     getOrInsertComputed(reached, key, () => value),
   [Symbol.iterator]: entries,
+  [inspect.custom]: (reached: Reached) => new Map(entries(reached)),
 };
 
 /** `union` and the other methods that only read a set run on a copy. */
@@ -315,7 +313,42 @@ const SET = {
   add: (reached: Reached, member: unknown) =>
     has(reached, member) ? reached.view : set(reached, member, member === 0 ? 0 : member),
   [Symbol.iterator]: keys,
+  [inspect.custom]: (reached: Reached) => new Set(keys(reached)),
 };
 
-/** The methods that a proxy has in place of its prototype's, by kind. */
-const METHODS = [new Map(), methodsOf(ARRAY), methodsOf(MAP), methodsOf(SET)];
+/** The view of a map or a set is a real one with other methods, because `isDeepStrictEqual` does not recognize a proxy of one. */
+function viewClassOf(
+  Base: new () => object,
+  methods: Record<string | symbol, Method>,
+): new (reached: Reached) => object {
+  const prototype = Base.prototype as Fields;
+  const add = (prototype["set"] ?? prototype["add"]) as (key: symbol) => unknown;
+  class View extends Base {
+    readonly #reached: Reached;
+
+    constructor(reached: Reached) {
+      super();
+      this.#reached = reached;
+      // `structuredClone` bypasses the methods. A symbol makes it fail, where it would return an empty collection.
+      add.call(this, Symbol("a map or a set of the state"));
+    }
+
+    get [REACHED](): Reached {
+      return this.#reached;
+    }
+
+    get size(): number {
+      return this.#reached.draft.journal.size(this.#reached.target);
+    }
+  }
+  for (const [name, value] of [...methodsOf(methods), ["constructor", Base] as const]) {
+    Object.defineProperty(View.prototype, name, { value });
+  }
+  const parent = new Proxy(Object.create(prototype) as object, { set: rejectProperty });
+  Object.setPrototypeOf(View.prototype, parent);
+  return View;
+}
+
+const ARRAY_METHODS = methodsOf(ARRAY);
+const MapView = viewClassOf(Map, MAP);
+const SetView = viewClassOf(Set, SET);

@@ -2,8 +2,8 @@ import { DIRECT, type Fields, isObject, Kind, kindOf } from "./access.ts";
 import { reachedBy } from "./reached.ts";
 
 /**
- * Replaces each proxy in a value with a deep copy, which the user can keep, clone and compare. The user's own objects, arrays, maps and sets
- * are changed in place. A proxy that this cannot reach, as in an iterator, remains.
+ * Replaces each view in a value with a deep copy, which the user can keep, clone and compare. The user's own objects, arrays, maps and sets
+ * are changed in place. A view that this cannot reach, as in an iterator, remains.
  */
 export function withoutViews<T>(value: T): T {
   if (!isObject(value)) {

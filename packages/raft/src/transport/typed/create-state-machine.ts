@@ -31,7 +31,7 @@ export interface StateMachineOptions<State, Command, Result> {
    * If it throws, the command fails and changes nothing. `write` rejects with a thrown `ServiceError`, and with DT_RAFT_COMMAND_FAILED for any
    * other error. A command also fails if it stores a value that a snapshot cannot hold, or if it returns a changed copy of the state, as a reducer does.
    *
-   * The objects of the state are proxies, which `structuredClone` rejects. For `isDeepStrictEqual`, copy a map or a set first. Dates and typed arrays are
+   * The objects of the state are proxies, which `structuredClone` rejects. Dates and typed arrays are
    * copies, whose changes count. A write that reaches a typed array copies all of it.
    */
   readonly apply: (
