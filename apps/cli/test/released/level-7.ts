@@ -73,11 +73,11 @@ export async function readLevel7(cluster: Cluster): Promise<unknown> {
   };
 }
 
-/** Gives each user a random number, and returns all numbers. A snapshot precedes the last write. */
-export async function drawTickets(
-  path: string,
-  users: readonly string[],
-): Promise<Record<string, number>> {
+/**
+ * Gives each user a random number, and returns the state. A snapshot precedes the last write. A write deletes a nested field of the
+ * initial state, which would return if the stored list of known fields were lost.
+ */
+export async function drawTickets(path: string, users: readonly string[]): Promise<object> {
   const node = { clusterId: "tickets", nodeId: 1 };
   const [port = 0] = await freePorts(1);
   await using data = await DataDirectory.open({ ...node, path });
@@ -86,8 +86,11 @@ export async function drawTickets(
     members: [{ nodeId: 1, host: "127.0.0.1", port }],
   });
   const stateMachine = createStateMachine({
-    state: new Map<string, number>(),
-    apply: (tickets, user: string) => void tickets.set(user, Math.random()),
+    state: { tickets: new Map<string, number>(), prices: { first: 0, later: 5 } },
+    apply({ tickets, prices }, user: string) {
+      tickets.set(user, Math.random());
+      Reflect.deleteProperty(prices, "first");
+    },
   });
   const storage = { log: data.log(1, { segmentBytes: 65_536 }), snapshots: data.snapshots(1) };
   const group = await server.addGroup({ groupId: 1, stateMachine, ...storage });
@@ -98,5 +101,8 @@ export async function drawTickets(
     }
     await stateMachine.write(user);
   }
-  return await stateMachine.read((tickets) => Object.fromEntries(tickets));
+  return await stateMachine.read(({ tickets, prices }) => ({
+    ...Object.fromEntries(tickets),
+    prices,
+  }));
 }
