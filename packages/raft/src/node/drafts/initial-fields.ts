@@ -9,14 +9,17 @@ export interface FieldPath {
   readonly name: string;
 }
 
-/** An object that the state has in several places is a plain object only in the first one. */
+/** The objects inside an object that the state has in several places are listed only in the first one. */
 export function fieldsOf(state: unknown, seen: Set<object> = new Set()): FieldTree {
   if (!isPlain(state)) {
     return [];
   }
+  if (seen.has(state)) {
+    return Object.keys(state);
+  }
   seen.add(state);
   return Object.entries(state).map(([name, value]) =>
-    isPlain(value) && !seen.has(value) ? [name, fieldsOf(value, seen)] : name,
+    isPlain(value) ? [name, fieldsOf(value, seen)] : name,
   );
 }
 
