@@ -65,7 +65,7 @@ export class Scheduler {
   }
 
   lastError(entry: ScheduleEntry): string | null {
-    const early = "the clock went back, and the next occurrences were already sent";
+    const early = "the clock went back, and the schedule waits for the time that it had reached";
     return (
       this.#failures.get(entry)?.error ??
       (isAhead(entry.progress, this.#node.configGroup.timeMs()) ? early : null)
