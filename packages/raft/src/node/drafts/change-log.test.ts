@@ -392,3 +392,29 @@ test("native functions read the contents of a map or a set, or fail", () => {
     expect(() => Reflect.set(view, "key", 1)).toThrow("cannot store the property key");
   }
 });
+
+test("a write fails if it gives a new map, set or date a property", () => {
+  const log = logOf({ value: {} });
+  for (const value of [new Map(), new Set(), new Date(0)]) {
+    expect(commit(log, (state) => void (state.value = Object.assign(value, { key: 1 })))).toContain(
+      `${value.constructor.name} with the property key`,
+    );
+  }
+  expect(log.state).toEqual({ value: {} });
+});
+
+test("a write fails if it bypasses the methods of a map or a set", () => {
+  const log = logOf(new Map([["a", new Set([1])]]));
+  const problem = "through its own methods";
+  expect(commit(log, (map) => void Map.prototype.set.call(map, "b", 1))).toContain(problem);
+  expect(commit(log, (map) => Set.prototype.clear.call(map.get("a")))).toContain(problem);
+});
+
+test("an object that the initial state had in two places gets its new fields in both", () => {
+  const zero = { sales: 0 };
+  const first = logOf({ day: zero, total: zero });
+  const second = logOf({ day: { sales: 0, refunds: 0 }, total: { sales: 0, refunds: 0 } });
+  Object.assign(second, { state: { day: { sales: 1 }, total: {} }, fields: first.fields });
+  second.addNewFields(second.state);
+  expect(second.state).toEqual({ day: { sales: 1, refunds: 0 }, total: { refunds: 0 } });
+});

@@ -20,15 +20,15 @@ export class Draft {
   isClosed = false;
   /** By object, and by copy. */
   readonly #reached = new Map<object, Reached>();
-  /** The dates and typed arrays. */
-  #copied: Reached[] | null = null;
+  /** The objects whose views are not proxies. */
+  #watched: Reached[] | null = null;
   /** The user's own objects that it has stored. They need no view, because they are logged as they are at the end. */
   #created: Set<object> | null = null;
 
   constructor(state: object, journal: Journal) {
     this.journal = journal;
     this.root = new Reached(this, state, kindOf(state), null, null);
-    this.#reached.set(state, this.root);
+    this.#add(this.root);
   }
 
   /** Returns what the user's code gets for a value of `parent`. `key` is `ABSENT` if the value is itself a key. */
@@ -44,9 +44,8 @@ export class Draft {
           return reached.view;
         }
         this.#reached.set(reached.view, reached);
-        (this.#copied ??= []).push(reached);
       }
-      this.#reached.set(value, reached);
+      this.#add(reached);
     }
     return reached.view;
   }
@@ -112,15 +111,24 @@ export class Draft {
     return removed.map((item, at) => this.viewOf(item, reached, start + at));
   }
 
-  /** Records how the copies of dates and typed arrays have changed. */
+  /** Records how the copies of dates and typed arrays have changed. Throws if a change has bypassed the methods of a map or a set. */
   compareCopies(): void {
-    for (const reached of this.#copied ?? []) {
+    for (const reached of this.#watched ?? []) {
       const { kind, target, view } = reached;
       if (kind === Kind.bytes) {
         this.#compareBytes(reached, bytesOf(target), bytesOf(view));
+      } else if (kind !== Kind.date) {
+        reached.checkCollection();
       } else if (!Object.is((view as Date).getTime(), (target as Date).getTime())) {
         this.changes.push([Op.set, reached, null, (view as Date).getTime()]);
       }
+    }
+  }
+
+  #add(reached: Reached): void {
+    this.#reached.set(reached.target, reached);
+    if (reached.kind > Kind.array && reached.kind < Kind.other && !this.isClosed) {
+      (this.#watched ??= []).push(reached);
     }
   }
 

@@ -158,7 +158,12 @@ export class ChangeEncoder {
   }
 
   #describe(value: object): unknown[] {
-    switch (kindOf(value)) {
+    const kind = kindOf(value);
+    const [property] = kind > Kind.array && kind < Kind.bytes ? Object.keys(value) : [];
+    if (property !== undefined) {
+      throw this.#toError(`it contains a ${classOf(value)} with the property ${property}`);
+    }
+    switch (kind) {
       case Kind.object:
         return this.#withProperties([Tag.object], value, Object.keys(value));
       case Kind.array:

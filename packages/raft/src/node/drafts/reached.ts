@@ -123,6 +123,13 @@ export class Reached implements ProxyHandler<object> {
     throw new TypeError("an object of the state cannot get another prototype");
   }
 
+  /** Throws if a call such as `Map.prototype.set.call(view)` has added to the view itself, or cleared it. */
+  checkCollection(): void {
+    if (Reflect.get(this.getPrototypeOf(), "size", this.view) !== 1) {
+      throw new TypeError("change a map or a set of the state through its own methods");
+    }
+  }
+
   #own(key: string | symbol): unknown {
     return this.draft.journal.get(this.target, this.kind, key);
   }
