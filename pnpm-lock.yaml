@@ -148,8 +148,8 @@ catalogs:
       specifier: 12.31.0
       version: 12.31.0
     preact:
-      specifier: 11.3.0
-      version: 11.3.0
+      specifier: 11.3.1
+      version: 11.3.1
     prom-client:
       specifier: 15.1.3
       version: 15.1.3
@@ -506,10 +506,10 @@ importers:
         version: 1.2.5
       lucide-preact:
         specifier: 'catalog:'
-        version: 1.74.0(preact@11.3.0)
+        version: 1.74.0(preact@11.3.1)
       preact:
         specifier: 'catalog:'
-        version: 11.3.0
+        version: 11.3.1
       uplot:
         specifier: 'catalog:'
         version: 1.6.32
@@ -978,8 +978,8 @@ importers:
         specifier: workspace:*
         version: link:../test-kit
       '@hono/node-server':
-        specifier: 2.2.0
-        version: 2.2.0(hono@5.0.9)
+        specifier: 2.2.1
+        version: 2.2.1(hono@5.0.10)
       '@mermaid-js/tiny':
         specifier: 12.4.0
         version: 12.4.0
@@ -996,8 +996,8 @@ importers:
         specifier: 'catalog:'
         version: 5.0.1
       hono:
-        specifier: 5.0.9
-        version: 5.0.9
+        specifier: 5.0.10
+        version: 5.0.10
       kafkajs:
         specifier: 'catalog:'
         version: 2.2.4
@@ -1212,8 +1212,8 @@ packages:
     engines: {node: '>=6'}
     hasBin: true
 
-  '@hono/node-server@2.2.0':
-    resolution: {integrity: sha512-eRiJ2DMgLE5RPSUmU/MApJpXf5TqK3RnGdqXldPExzX/90FdXN4o92r4TDSXowMSEJ6HSNJB6XfBiuiGsqdP4g==}
+  '@hono/node-server@2.2.1':
+    resolution: {integrity: sha512-+QkkvjjC2x+i3WZ6dVjnb39ahAq4ouV4wzd+SDvjqpI4myAyegObZr/WOIjKdNsJHFcYhBZ3vE29DrlsABDF8Q==}
     engines: {node: '>=22.12.0'}
     peerDependencies:
       hono: ^4 || ^5.0.0-0
@@ -2915,8 +2915,8 @@ packages:
     resolution: {integrity: sha512-KsQisw5BLwpxwb7hWlxL+Mos5oJXN+N7quK94mc2nKF7nl0CucpBRVQpPhkum1797yTuhN6sBhQToMJJgJLG6Q==}
     engines: {node: ^20.19.0 || >=22.12.0}
 
-  hono@5.0.9:
-    resolution: {integrity: sha512-J7sonTp50wpQTaiq7zAhKtBbkGMEdZ6/krYQVXItTSCd/DOg9sV9XbLakgJU7PBYatNLeiRpmtrKUzHs0PUejg==}
+  hono@5.0.10:
+    resolution: {integrity: sha512-OH31GpzzgCwmOhDeKvGfl32/CSjhB9KfvDuBvw3uruuLIWWwPjlTCiiflUaKzp2ejLBwGfv5uyRE/ZtJSMVfRw==}
     engines: {node: '>=22.12.0'}
 
   human-id@4.2.2:
@@ -3247,8 +3247,8 @@ packages:
     resolution: {integrity: sha512-xtTdWMq3idgw8JrA8BxOhKgOaF+KNN+1AU8lllOL9IitCaFOmlvTNB1UEqiFQVIUU9jZy6M5A75YDrA3HpOIyg==}
     engines: {node: ^10 || ^12 || >=14}
 
-  preact@11.3.0:
-    resolution: {integrity: sha512-wVrk8JgYg6prRFvdGssPI+ZDFNKc5sAlihtovQ/9ZiLYgqctQMGCzlXuPUeYuAO7WwjTPLhvsrD+xMrHZqdKfg==}
+  preact@11.3.1:
+    resolution: {integrity: sha512-LYBONQanuHO4xFk76Si0SwcLI4myGBcRo9pO/DVT3j9OBUQw/JfYgR5rLoAIQYF+oREtJtKHFMiGCPQid9mZFg==}
     peerDependencies:
       preact-render-to-string: '>=6.7.0'
     peerDependenciesMeta:
@@ -3594,9 +3594,6 @@ packages:
     resolution: {integrity: sha512-GZtjxm/J/4TSxuL3FNYjCmLktBTnIw/rVmKSIyKeYAZpmJB2ig9VauCC5xsa82GNKVKDAqpOn3KVzNt0zmrU0g==}
     engines: {node: '>=12'}
 
-  zod@4.6.7:
-    resolution: {integrity: sha512-g8W2D2kU6a8untc053fX1uVBKzM7yqAxW/3zwk83+6RyF2+SKOuV+c0wBDhUwzV1PaGapmZH+rmcUzPf+3CGwg==}
-
   zod@4.7.4:
     resolution: {integrity: sha512-Zg2ELt04O4gl2YtJPEsC5je428+/edPpaegUxHdqZ39kj+NrVK3wQVhm10bcAXkr5fRwSLjLrExl6IiUnJnJyA==}
 
@@ -3864,9 +3861,9 @@ snapshots:
       protobufjs: 7.6.6
       yargs: 17.7.3
 
-  '@hono/node-server@2.2.0(hono@5.0.9)':
+  '@hono/node-server@2.2.1(hono@5.0.10)':
     dependencies:
-      hono: 5.0.9
+      hono: 5.0.10
 
   '@ioredis/commands@2.4.0': {}
 
@@ -4928,7 +4925,7 @@ snapshots:
       package-manager-detector: 1.9.0
       parse-standard-args: 0.7.0
       tinyexec: 1.3.1
-      zod: 4.6.7
+      zod: 4.7.4
 
   fsevents@2.3.3:
     optional: true
@@ -4945,7 +4942,7 @@ snapshots:
     dependencies:
       picomatch: 4.0.7
 
-  hono@5.0.9: {}
+  hono@5.0.10: {}
 
   human-id@4.2.2: {}
 
@@ -5064,9 +5061,9 @@ snapshots:
 
   long@5.3.2: {}
 
-  lucide-preact@1.74.0(preact@11.3.0):
+  lucide-preact@1.74.0(preact@11.3.1):
     dependencies:
-      preact: 11.3.0
+      preact: 11.3.1
 
   lunr@2.3.9: {}
 
@@ -5345,7 +5342,7 @@ snapshots:
       picocolors: 1.1.1
       source-map-js: 1.3.0
 
-  preact@11.3.0: {}
+  preact@11.3.1: {}
 
   process-warning@5.1.1: {}
 
@@ -5644,7 +5641,5 @@ snapshots:
       string-width: 4.2.3
       y18n: 5.0.8
       yargs-parser: 21.1.1
-
-  zod@4.6.7: {}
 
   zod@4.7.4: {}

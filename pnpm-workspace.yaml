@@ -66,7 +66,7 @@ catalog:
   pino: 10.4.0
   playwright-core: 1.66.1
   pnpm: 12.31.0
-  preact: 11.3.0
+  preact: 11.3.1
   prom-client: 15.1.3
   protobufjs: 8.8.1
   publint: 0.3.25
