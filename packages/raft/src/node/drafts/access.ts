@@ -1,4 +1,5 @@
 // Hot path: per change. Bench: apps/bench service.
+import { isDeepStrictEqual } from "node:util";
 import { classOf, problemOf } from "../objects/state-check.ts";
 
 /** The kinds of object in a state. A snapshot would not restore an `other`. */
@@ -41,6 +42,22 @@ export function kindOf(value: object): Kind {
 export function bytesOf(view: object): Buffer {
   const { buffer, byteOffset, byteLength } = view as ArrayBufferView;
   return Buffer.from(buffer, byteOffset, byteLength);
+}
+
+/** Describes a property of a map, a set, a date or a typed array, which a snapshot would drop. Null if there is none. */
+export function propertyProblem(value: object, kind: Kind): string | null {
+  // `Object.keys` would create a string for each index of a typed array.
+  const isBare =
+    kind <= Kind.array ||
+    kind === Kind.other ||
+    (kind === Kind.bytes && isDeepStrictEqual(value, (value as Uint8Array).subarray()));
+  const key = isBare ? undefined : Object.keys(value).at(-1);
+  return key === undefined ? null : describeProperty(classOf(value), key);
+}
+
+export function describeProperty(type: string, key: string | symbol): string {
+  const advice = type === "Map" ? "; add an entry with set()" : "";
+  return `an instance of ${type} with the property ${String(key)}, which a snapshot cannot store${advice}`;
 }
 
 /**

@@ -389,18 +389,29 @@ test("native functions read the contents of a map or a set, or fail", () => {
   expect([inspect(map), inspect(set)]).toEqual(["Map(1) { 'a' => 1 }", "Set(2) { 1, 2 }"]);
   for (const view of [map, set]) {
     expect(() => structuredClone(view)).toThrow("could not be cloned");
-    expect(() => Reflect.set(view, "key", 1)).toThrow("cannot store the property key");
+    expect(() => Reflect.set(view, "key", 1)).toThrow("with the property key");
   }
 });
 
-test("a write fails if it gives a new map, set or date a property", () => {
-  const log = logOf({ value: {} });
-  for (const value of [new Map(), new Set(), new Date(0)]) {
-    expect(commit(log, (state) => void (state.value = Object.assign(value, { key: 1 })))).toContain(
-      `${value.constructor.name} with the property key`,
+test.each([
+  ["Map", () => new Map()],
+  ["Set", () => new Set()],
+  ["Date", () => new Date(0)],
+  ["Buffer", () => Buffer.from("ab")],
+  ["Float64Array", () => Float64Array.of(NaN, 1)],
+])("a write fails if it gives a new or a stored %s a property", (type, create) => {
+  const log = logOf({ value: create(), count: 0 });
+  for (const write of [
+    (state) => (state.value = Object.assign(create(), { key: 1 })),
+    (state) => (state.value.key = 1),
+    (state) => Object.defineProperty(state.value, "key", { value: 1, enumerable: true }),
+  ]) {
+    expect(commit(log, (state) => void (state.count++, write(state)))).toContain(
+      `${type} with the property key`,
     );
   }
-  expect(log.state).toEqual({ value: {} });
+  commit(log, (state) => void (state.count += Number(state.value !== undefined)));
+  expect(log.state).toEqual({ value: create(), count: 1 });
 });
 
 test("a write fails if it bypasses the methods of a map or a set", () => {

@@ -1,5 +1,5 @@
 // Hot path: per object that a read or a write reaches. Bench: apps/bench service.
-import { ABSENT, bytesOf, isObject, Kind, kindOf } from "./access.ts";
+import { ABSENT, bytesOf, isObject, Kind, kindOf, propertyProblem } from "./access.ts";
 import type { Journal } from "./journal.ts";
 import { Reached, reachedBy } from "./reached.ts";
 
@@ -111,7 +111,7 @@ export class Draft {
     return removed.map((item, at) => this.viewOf(item, reached, start + at));
   }
 
-  /** Records how the copies of dates and typed arrays have changed. Throws if a change has bypassed the methods of a map or a set. */
+  /** Records how the copies of dates and typed arrays have changed. Throws if a view has a change that the log cannot store. */
   compareCopies(): void {
     for (const reached of this.#watched ?? []) {
       const { kind, target, view } = reached;
@@ -121,6 +121,10 @@ export class Draft {
         reached.checkCollection();
       } else if (!Object.is((view as Date).getTime(), (target as Date).getTime())) {
         this.changes.push([Op.set, reached, null, (view as Date).getTime()]);
+      }
+      const problem = propertyProblem(view, kind);
+      if (problem !== null) {
+        throw new TypeError(`the state would contain ${problem}`);
       }
     }
   }

@@ -1,6 +1,6 @@
 // Hot path: per write. Bench: apps/bench service. docs/internals/log-format.md has the format.
 import { classOf, getterProblem, problemOf, SAFE_DEPTH, TOO_DEEP } from "../objects/state-check.ts";
-import { ABSENT, bytesOf, isObject, Kind, kindOf } from "./access.ts";
+import { ABSENT, bytesOf, isObject, Kind, kindOf, propertyProblem } from "./access.ts";
 import type { Draft } from "./draft.ts";
 import type { Reached } from "./reached.ts";
 
@@ -159,9 +159,9 @@ export class ChangeEncoder {
 
   #describe(value: object): unknown[] {
     const kind = kindOf(value);
-    const [property] = kind > Kind.array && kind < Kind.bytes ? Object.keys(value) : [];
-    if (property !== undefined) {
-      throw this.#toError(`it contains a ${classOf(value)} with the property ${property}`);
+    const problem = propertyProblem(value, kind);
+    if (problem !== null) {
+      throw this.#toError(`it contains ${problem}`);
     }
     switch (kind) {
       case Kind.object:

@@ -1,7 +1,8 @@
 // Hot path: per access of a read or a write to the state. Bench: apps/bench service.
 import { inspect } from "node:util";
 import { copyBytes } from "../objects/restore-value.ts";
-import { ABSENT, type Fields, Kind } from "./access.ts";
+import { classOf } from "../objects/state-check.ts";
+import { ABSENT, describeProperty, type Fields, Kind } from "./access.ts";
 import type { Journal } from "./journal.ts";
 
 const REACHED = Symbol("reached");
@@ -135,8 +136,8 @@ export class Reached implements ProxyHandler<object> {
   }
 }
 
-function rejectProperty(_: object, key: string | symbol): never {
-  throw new TypeError(`a snapshot cannot store the property ${String(key)} of this object`);
+function rejectProperty(object: object, key: string | symbol): never {
+  throw new TypeError(`the state would contain ${describeProperty(classOf(object), key)}`);
 }
 
 function viewOf(reached: Reached): object {
