@@ -209,7 +209,7 @@ export const SHARED_EXCEPT = {
   ],
 };
 
-/** `.ci/run` omits these files without `--full`. They test the tooling, the release's artifacts and old releases, or soak. Each entry is the start of a path. */
+/** `.ci/run` omits these files without `--full`. They test the tooling, the release's artifacts and old releases, compile Go, or soak. Each entry is the start of a path. */
 export const FULL_ONLY = [
   "apps/bench/test/compare-",
   "apps/bench/test/loads",
@@ -217,9 +217,13 @@ export const FULL_ONLY = [
   "apps/bench/test/released-service",
   "apps/bench/test/service-bench",
   "apps/bench/test/workloads",
+  "apps/server/test/e2e/chart",
   "apps/server/test/e2e/queue-bounds",
   "apps/server/test/robustness/disaster",
   "apps/server/test/robustness/robustness",
+  "packages/kv-etcd/test/go-client",
+  "packages/mq-kafka/test/sarama",
+  "packages/mq/test/year",
   "packages/rpc/test/fuzz/fuzz.memory",
   "tools/test/checkout",
   "tools/test/exam",

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { NEEDS_FULL } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { KNOWN_FAILURES } from "../../src/cluster-sim/search/known-failures.ts";
 import { MUTATIONS, searchFor } from "../../src/cluster-sim/search/mutations.ts";
@@ -6,18 +7,11 @@ import { applyPatch } from "../../src/exam/patch.ts";
 
 /** A change to the code changes the story of every seed, and the fault must still be found. */
 const TRIES = 200;
-const SEARCHED =
-  process.env["DT_FULL"] === "1"
-    ? [...MUTATIONS, ...KNOWN_FAILURES.filter(({ seed }) => seed !== null)]
-    : MUTATIONS.filter(({ id }) => id === "permissions-are-ignored");
+const SEARCHED = [...MUTATIONS, ...KNOWN_FAILURES.filter(({ seed }) => seed !== null)];
 
-test.each(SEARCHED)(
-  "random seeds find $id",
-  async (finding) => {
-    expect(await searchFor(finding, TRIES)).not.toBeNull();
-  },
-  0,
-);
+test.for(SEARCHED)("random seeds find $id", { ...NEEDS_FULL, timeout: 0 }, async (finding) => {
+  expect(await searchFor(finding, TRIES)).not.toBeNull();
+});
 
 test.each(MUTATIONS)("the patches of $id apply to the build", ({ patches }) => {
   for (const patch of patches) {
