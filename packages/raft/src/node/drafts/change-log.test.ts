@@ -3,6 +3,7 @@ import { deserialize, serialize } from "node:v8";
 import { seededIntegers } from "@dt/test-kit";
 import { expect, test } from "vitest";
 import { partHead, partsOf } from "../effects/parts.ts";
+import type { Fields } from "./access.ts";
 import { ChangeLog } from "./change-log.ts";
 import type { FieldTree } from "./initial-fields.ts";
 
@@ -402,9 +403,9 @@ test.each([
 ])("a write fails if it gives a new or a stored %s a property", (type, create) => {
   const log = logOf({ value: create(), count: 0 });
   for (const write of [
-    (state) => (state.value = Object.assign(create(), { key: 1 })),
-    (state) => (state.value.key = 1),
-    (state) => Object.defineProperty(state.value, "key", { value: 1, enumerable: true }),
+    (state: Fields) => (state["value"] = Object.assign(create(), { key: 1 })),
+    (state: Fields) => Object.assign(state["value"] as object, { key: 1 }),
+    (state: Fields) => Object.defineProperty(state["value"], "key", { value: 1, enumerable: true }),
   ]) {
     expect(commit(log, (state) => void (state.count++, write(state)))).toContain(
       `${type} with the property key`,
