@@ -67,7 +67,13 @@ export async function removeNode(cluster: Cluster, machine: Machine): Promise<vo
 
 /** The old node can be up or down. */
 export async function replaceNode(cluster: Cluster, machine: Machine): Promise<void> {
-  const isVoter = groupsOn(cluster.machines)[0].voters.includes(machine.nodeId);
+  const voters = (): readonly number[] => groupsOn(cluster.machines)[0].voters;
+  // Only a running node shows the role of the old one.
+  const problems = await cluster.world.waitFor(60_000, () =>
+    voters().length === 0 ? ["no node runs the config group"] : [],
+  );
+  cluster.world.fail("convergence", ...problems);
+  const isVoter = voters().includes(machine.nodeId);
   const successor = cluster.addMachine();
   cluster.start(successor);
   await cluster.complete(`cluster replace ${machine.nodeId} ${successor.member} --yes`);
