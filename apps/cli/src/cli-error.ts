@@ -55,6 +55,11 @@ export type CliFault =
    */
   | { readonly code: "DT_CLI_FILE"; readonly file: string; readonly reason: string }
   /**
+   * The output cannot be written, for example to a full disk. The command may have made its change.
+   * Remedy: Fix the reported cause.
+   */
+  | { readonly code: "DT_CLI_OUTPUT"; readonly reason: string }
+  /**
    * A document cannot be stored as keys, or keys cannot be exported as a document. Nothing was written.
    * Remedy: Fix the listed paths.
    */
@@ -161,6 +166,8 @@ function describe(fault: CliFault): string {
         : `${fault.key} does not match the condition (its revision is ${fault.modRevision}); nothing was changed`;
     case "DT_CLI_FILE":
       return `${fault.file}: ${fault.reason}`;
+    case "DT_CLI_OUTPUT":
+      return `cannot write the output: ${fault.reason}`;
     case "DT_CLI_TREE":
       return lines(
         fault.subject,

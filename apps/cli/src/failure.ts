@@ -40,7 +40,7 @@ export function describeFailure(
       cause,
       isOfService ? undefined : describeView(view, from),
       isRead,
-      advice ?? (isOneGroup ? UNAVAILABLE_ADVICE : null),
+      advice ?? (isOneGroup ? UNAVAILABLE_ADVICE : adviceOnPorts(view)),
       isKv,
     );
   }
@@ -336,6 +336,14 @@ const ADVICE: Readonly<Record<string, string>> = {
     "start the nodes that are down, and end any drain: dt cluster drain ID --end",
   DT_SERVER_NO_PORT: "choose lower ports with --port",
 };
+
+/** Every node has the status command, and a plain RPC server does not. */
+function adviceOnPorts({ nodes }: ClusterView): string | null {
+  const others = nodes.filter((n) => !n.isReachable && n.reason === "DT_RPC_UNKNOWN_COMMAND");
+  return others.length > 0 && others.length === nodes.length
+    ? "these addresses belong to an RPC server that is no cluster node: check --endpoints or DT_ENDPOINTS"
+    : null;
+}
 
 function describeView({ nodes, leader }: ClusterView, from: string): string {
   const reachable = nodes.filter((node) => node.isReachable).length;

@@ -1,5 +1,6 @@
 import type { Readable, Writable } from "node:stream";
-import { settled } from "@dt/codec/internal";
+import { errorCodeOf, settled } from "@dt/codec/internal";
+import { CliError, messageOf } from "./cli-error.ts";
 
 /** The environment and standard streams, either of the process or of a test. */
 export interface Terminal {
@@ -41,9 +42,16 @@ function escapeControl(character: string): string {
  * Writes output. A pipe or file gets the exact bytes. A terminal gets control characters escaped, so that stored data
  * cannot control it. Resolves when the bytes are flushed, so that large output does not accumulate in memory.
  */
-export function print(stream: Terminal["stdout"], text: string | Uint8Array): Promise<void> {
+export async function print(stream: Terminal["stdout"], text: string | Uint8Array): Promise<void> {
   const shown = stream.isTTY === true ? printableLines(Buffer.from(text).toString()) : text;
-  return settled((done) => stream.write(shown, done));
+  try {
+    await settled((done) => stream.write(shown, done));
+  } catch (cause) {
+    // A closed pipe is no failure; see `main`.
+    throw errorCodeOf(cause) === "EPIPE"
+      ? cause
+      : new CliError({ code: "DT_CLI_OUTPUT", reason: messageOf(cause) }, { cause });
+  }
 }
 
 /** Writes a diagnostic without waiting. Always escapes control characters, because logs are read on terminals too. */
