@@ -38,6 +38,16 @@ async function spring(path: string): Promise<object> {
   return Object.assign({}, ...propertySources.map(({ source }) => source).toReversed()) as object;
 }
 
+it("names the edits of another author that a draft command replaces", async () => {
+  const draft = async (line: string): Promise<string[]> =>
+    (await config(`draft shared ${line}`)).stderr.match(/(?<=unpublished edits by ).*/gu) ?? [];
+  await draft("a=1 b=1 c/d=1 --author ann");
+  expect(await draft("a=2 --author ann")).toEqual([]);
+  expect(await draft("e=1 --author bob")).toEqual([]);
+  expect(await draft("a=3 --delete c --author bob")).toEqual(["ann: c/d, a"]);
+  expect(await draft("--discard --author bob")).toEqual(["ann: b"]);
+});
+
 it("reports the release of a namespace that is given with a slash", async () => {
   const { stdout } = await config("publish /slash --from - -o json", "a: 1");
   expect(JSON.parse(stdout)).toMatchObject({ release: 1 });
@@ -148,6 +158,26 @@ pool: 5
     await publish("spelled", { "a.properties": "api.secret-key=a" });
     const { stderr } = await config("draft spelled api/secretKey=b");
     expect(stderr).toContain("dt: warning: api/secretKey is another spelling of api.secret-key");
+  });
+
+  it("publishes no draft that adds a rival spelling, unless one edit sets both", async () => {
+    await publish("rival", { "a.yml": "max-size: 1\nall-hosts: [a, b]\nlog: {Cart: info}" });
+    for (const [edit, code] of [
+      ["maxSize=2", 1],
+      ["allHosts/@0=a", 1],
+      ["log/cart=warn", 0],
+      ["maxSize=2 --delete max-size", 0],
+      ["maxSize=2 max_size=3", 0],
+      ["max_size=4", 0],
+    ] as const) {
+      await config(`draft rival --discard ${edit}`);
+      const result = await config("publish rival");
+      expect([edit, result.code, result.stderr.includes("another spelling")]).toEqual([
+        edit,
+        code,
+        code === 1,
+      ]);
+    }
   });
 
   it("serves no other application's file to one that was named or published", async () => {

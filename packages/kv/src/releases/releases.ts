@@ -58,7 +58,8 @@ import {
   type RollingOptions,
 } from "./rollouts/rollout.ts";
 import { keepSecrets, type WithSecrets } from "./values/kept-secrets.ts";
-import { checkSecretsKnown, secretsOf } from "./values/secrets.ts";
+import { checkDraftSpellings } from "./values/rival-spellings.ts";
+import { checkNoMasks, checkSecretsKnown, secretsOf } from "./values/secrets.ts";
 import { isReordered, type StoredValues } from "./values/stored-values.ts";
 
 /** The number of releases to retain. A release that is still assigned is also retained. */
@@ -440,9 +441,12 @@ export class Releases {
     if (values === undefined && deleteSecrets.length > 0) {
       throw malformed("deleteSecrets does not apply to the draft; delete the keys with an edit");
     }
-    if (values !== undefined) {
+    if (values === undefined) {
+      checkDraftSpellings(seen);
+    } else {
       checkSecretsKnown(seen);
     }
+    checkNoMasks(values ?? seen.values, seen.base?.values, marks);
     if (values === undefined || marks.length === 0) {
       return { values: values ?? seen.values, keptSecrets: [], replacedSecrets: [] };
     }

@@ -8,6 +8,8 @@ import { printNotes } from "../../input/read-documents.ts";
 import { print } from "../../terminal.ts";
 import { warnOfDeniedMarks } from "../hidden-keys.ts";
 import { printChanges } from "../inspect/diff-command.ts";
+import { isWithin } from "../release-text.ts";
+import { listNames } from "./preview-text.ts";
 import { authorOf, type AuthorOptions } from "./author.ts";
 import { usageError } from "../../cli-error.ts";
 
@@ -29,17 +31,23 @@ export async function changeDraft(
   const { terminal } = context;
   context.namespace = namespace;
   const edits = await editsOf(context, changes, options);
-  const { author } = edits.length === 0 ? { author: "" } : await authorOf(context, options);
+  const isRead = edits.length === 0 && !options.discard;
+  const { author } = isRead ? { author: "" } : await authorOf(context, options);
   const change = async (releases: Releases): Promise<ReleaseState> => {
+    const before = await releases.state();
+    if (isRead) {
+      return before;
+    }
     if (options.discard) {
-      await releases.discard(await releases.state());
+      await releases.discard(before);
     }
     if (edits.length > 0) {
       await releases.edit(edits, author);
     }
-    return releases.state();
+    const after = await releases.state();
+    printNotes(terminal, describeReplaced(before, after, author));
+    return after;
   };
-  const isRead = edits.length === 0 && !options.discard;
   const connect = isRead ? withTreeToRead : withTree;
   const seen = await connect(context, options, (tree) => change(new Releases(tree, namespace)));
   const differences = diffValues(seen.base?.values ?? new Map(), seen.values);
@@ -66,6 +74,25 @@ export async function changeDraft(
         : `the changes take effect after dt config publish ${namespace}`;
     await print(terminal.stderr, `dt: ${next}\n`);
   }
+}
+
+/** Names the unpublished edits of other authors that no longer have their effect. */
+function describeReplaced(before: ReleaseState, after: ReleaseState, author: string): string[] {
+  // A concurrent publish has taken the edits.
+  const isPublished = before.base?.release !== after.base?.release;
+  const changed = new Set(diffValues(before.values, after.values).map(({ key }) => key));
+  const remaining = new Set(after.draft.map(({ key }) => key));
+  const isReplaced = ({ key, value }: ReleaseState["draft"][number]): boolean =>
+    changed.has(key) ||
+    (value === undefined && !remaining.has(key) && changed.keys().some((k) => isWithin(k, key)));
+  const replaced = before.draft.filter(
+    (entry) => !isPublished && entry.author !== author && isReplaced(entry),
+  );
+  return Array.from(
+    Map.groupBy(replaced, (entry) => entry.author),
+    ([other, entries]) =>
+      `warning: this replaced unpublished edits by ${other}: ${listNames(entries.map(({ key }) => key))}`,
+  );
 }
 
 async function editsOf(

@@ -23,6 +23,25 @@ export function checkSecretsKnown({ deniedPolicies }: ReleaseState): void {
   }
 }
 
+/** Throws DT_KV_RELEASE_INVALID if a secret would get a mask as its new value. In the console's files, the mask of a list item ends with its key. */
+export function checkNoMasks(
+  values: StoredValues,
+  held: StoredValues | undefined,
+  secrets: readonly string[],
+): void {
+  const isMask = (value: Buffer): boolean =>
+    value.toString("latin1", 0, MASK.length) === MASK &&
+    (value.length === MASK.length || isSecret(value.toString("utf8", MASK.length), secrets));
+  const problems = [...values].flatMap(([key, value]) =>
+    value !== null && isMask(value) && isSecret(key, secrets) && !held?.get(key)?.equals(value)
+      ? `the value of the secret ${key} is a mask; set the real value, or omit the key from the files to keep it`
+      : [],
+  );
+  if (problems.length > 0) {
+    throw new KvError({ code: "DT_KV_RELEASE_INVALID", problems });
+  }
+}
+
 const ITEM = /(?:^|\/)@\d+(?:\/|$)|\[\d+\]/u;
 const foldedSecrets = new WeakMap<readonly string[], ReadonlySet<string>>();
 
