@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { connectSettings } from "@dt/kv";
 import { thisInstance } from "@dt/kv/internal";
+import { freePorts } from "@dt/raft/testing/internal";
 import { startCluster } from "@dt/server";
 import { findProgram, needs, RUN_FACTOR } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
@@ -285,6 +286,29 @@ it("does not start on defaults with the cache of another cluster", async () => {
   expect(code).not.toBe(0);
   await config("publish moved --from -", "host: new");
   expect(await start(cluster.endpoints)).toBe("new");
+});
+
+it("starts from a given cache file during an outage only with one of its endpoints", async () => {
+  const stopped = await startCluster({ directory: join(cwd, "stopped"), nodeCount: 1 });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => stopped.close());
+  await config(`publish given --from - --endpoints ${stopped.endpoints}`, "host: staging");
+  const schema = z.object({ host: z.string() });
+  const options = { namespace: "given", schema, file: join(cwd, "given.cache"), onProblem() {} };
+  const start = async (endpoints: string, timeoutMs: number): Promise<string> => {
+    await using settings = await connectSettings(endpoints, { ...options, timeoutMs });
+    return settings.current.host;
+  };
+  await start(stopped.endpoints, 60_000);
+  await stopped.nodes[0]?.kill();
+  const other = `127.0.0.1:${(await freePorts(1))[0]}`;
+  await expect(start(other, 100)).rejects.toThrow("DT_KV_SETTINGS_LOCAL");
+  const line = `config exec given --cache given.cache --endpoints ${other} --timeout 100 -- true`;
+  expect(await new DtProcess(line.split(" "), { cwd, env }).finished()).toMatchObject({
+    code: 5,
+    stderr: expect.stringContaining("may belong to another cluster"),
+  });
+  expect(await start(`${other},${stopped.endpoints}`, 100)).toBe("staging");
 });
 
 /** Runs a command under a seccomp filter like that of `RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX`. */

@@ -35,7 +35,7 @@ export { asVariable, variableOf } from "./releases/values/merge-values.ts";
 export { isNull, keepType, typedValue, typeOf } from "./releases/values/value-type.ts";
 export { replaceFile } from "./settings/replace-file.ts";
 export { mergeValues, mergeValuesInTurns } from "./releases/values/merge-values.ts";
-export { SettingsFile, type KeptSettings } from "./settings/settings-file.ts";
+export { originEndpoints, SettingsFile, type KeptSettings } from "./settings/settings-file.ts";
 export {
   LastingRejection,
   Superseded,

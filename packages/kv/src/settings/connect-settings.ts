@@ -5,6 +5,8 @@ import { pickKnown } from "@dt/codec/internal";
 import { CONFIG_GROUP_ID } from "../client/connect.ts";
 import { KvClient } from "../client/kv-client.ts";
 import { checker } from "../errors.ts";
+import { originEndpoints } from "./settings-file.ts";
+import { schemaLoader } from "./settings-loader.ts";
 import type { SettingsOptions } from "./settings-options.ts";
 import { Settings, SETTINGS_RULES } from "./settings.ts";
 
@@ -50,7 +52,10 @@ export class ConnectedSettings<T> extends Settings<T> {
   #closed: Promise<void> | null = null;
 
   constructor(raft: RaftClient, options: SettingsOptions<T>) {
-    super(new KvClient(raft, { groupId: CONFIG_GROUP_ID }), options);
+    super(new KvClient(raft, { groupId: CONFIG_GROUP_ID }), options, {
+      ...schemaLoader(options.schema),
+      origin: { endpoints: originEndpoints(raft.endpoints()) },
+    });
     this.#raft = raft;
   }
 

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import type { Endpoint } from "@dt/raft";
 import { KvError } from "../errors.ts";
 import {
   fromEntries,
@@ -37,9 +38,15 @@ export interface KeptSettings {
 export interface CopyOrigin {
   /** The cluster's ID, or null if no node has reported it. */
   readonly clusterId: string | null;
-  /** For `dt config`: the endpoints that it was given, and its description of the instance. */
+  /** The endpoints that the client was given. `openSettings` does not know them. */
   readonly endpoints?: readonly string[];
+  /** For `dt config`: its description of the instance. */
   readonly instance?: string;
+}
+
+/** Returns the addresses as a `CopyOrigin` records them. */
+export function originEndpoints(addresses: readonly Endpoint[]): string[] {
+  return [...new Set(addresses.map(({ host, port }) => `${host.toLowerCase()}:${port}`))];
 }
 
 interface FileContent {
@@ -163,6 +170,17 @@ export class SettingsFile {
     }
     this.isForeign = true;
     return this.#failure(`the file belongs to the cluster ${saved}, not to ${clusterId}`);
+  }
+
+  /** While no node responds, only the addresses identify a cluster. Returns the error for a copy that shares none, or null. */
+  checkEndpoints({ origin }: KeptSettings, endpoints: readonly string[] = []): KvError | null {
+    const saved = origin?.endpoints ?? [];
+    if (saved.length === 0 || endpoints.length === 0 || endpoints.some((e) => saved.includes(e))) {
+      return null;
+    }
+    return this.#failure(
+      `the file may belong to another cluster, because it was saved from ${saved.join(",")}; if this is the same cluster, add one of those addresses to the endpoints`,
+    );
   }
 
   #failure(problem: string, cause?: unknown): KvError {

@@ -1,7 +1,9 @@
 import { createHash } from "node:crypto";
 import type { InstanceReport } from "../releases/records/release-records.ts";
 import { toEntries } from "../releases/values/stored-values.ts";
+import { checkSettings } from "./check-settings.ts";
 import type { CopyOrigin, KeptSettings } from "./settings-file.ts";
+import type { SettingsSchema } from "./settings-schema.ts";
 
 /** The values of each namespace, and the releases that they come from. */
 export type SettingsContent = Pick<KeptSettings, "layers" | "releases" | "secrets" | "schemas">;
@@ -42,6 +44,11 @@ export interface SettingsLoader<T> {
   readonly isHidden?: boolean;
   /** Called once for each namespace in which the instance is not listed, because it may not write `key`. */
   readonly onUnlisted?: (key: string) => void;
+}
+
+/** Returns the default loader, which validates the content. */
+export function schemaLoader<T>(schema: SettingsSchema<T>): SettingsLoader<T> {
+  return { load: ({ layers, secrets }) => checkSettings(schema, layers, secrets) };
 }
 
 /** The cause of a loader's error if the content must not be loaded again, as after `Settings.reject`. */

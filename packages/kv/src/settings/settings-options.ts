@@ -17,7 +17,8 @@ export interface SettingsOptions<T> {
   readonly instance?: Partial<Instance> | undefined;
   /**
    * The path of a file that caches the last valid settings, for starting while the cluster is unavailable or rejects the login.
-   * It has a checksum, and only its owner can read it. It is ignored if a cluster with another ID responds. Default: none.
+   * It has a checksum, and only its owner can read it. It is ignored if a cluster with another ID responds.
+   * If no node responds, `connectSettings` ignores a file that was saved with none of its endpoints. Default: none.
    */
   readonly file?: string | undefined;
   /** Milliseconds to wait for the cluster at startup before starting from `file`, or failing without one. Default 5000 with `file`, and 10,000 without. */

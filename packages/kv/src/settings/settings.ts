@@ -18,12 +18,12 @@ import { checker, KvError } from "../errors.ts";
 import { thisInstance } from "../releases/records/canary-rule.ts";
 import { InstanceRecord } from "../releases/instances/instance-record.ts";
 import { ReleaseKeys } from "../releases/records/release-keys.ts";
-import { checkSettings } from "./check-settings.ts";
 import { SettingsFile, type KeptSettings, type Rejection } from "./settings-file.ts";
 import { followKeys, followPublished, SettingsLayer, type LayerState } from "./settings-layer.ts";
 import {
   hashContent,
   LastingRejection,
+  schemaLoader,
   Superseded,
   type SettingsContent,
   type SettingsLoader,
@@ -136,9 +136,7 @@ export class Settings<T> {
     const instance = thisInstance(options.instance);
     const { signal } = this.#closing;
     this.#kv = kv;
-    this.#loader = loader ?? {
-      load: ({ layers, secrets }) => checkSettings(options.schema, layers, secrets),
-    };
+    this.#loader = loader ?? schemaLoader(options.schema);
     this.#options = options;
     this.#namespaces = namespaces;
     this.#file = file === undefined ? null : new SettingsFile(file, namespaces);
@@ -513,6 +511,12 @@ export class Settings<T> {
     }
     if (this.#current !== null) {
       return;
+    }
+    if (this.#kept !== null && this.#clusterId === null) {
+      const problem = this.#file?.checkEndpoints(this.#kept, this.#loader.origin?.endpoints);
+      if (problem) {
+        [this.#kept, this.#fileProblem] = [null, problem];
+      }
     }
     const kept = this.#useFile();
     // A watch that has timed out does not know why.

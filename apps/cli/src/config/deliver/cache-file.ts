@@ -3,7 +3,7 @@ import { mkdir, readdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { ignore } from "@dt/codec/internal";
 import type { Instance } from "@dt/kv";
-import { SettingsFile, type KeptSettings } from "@dt/kv/internal";
+import { originEndpoints, SettingsFile, type KeptSettings } from "@dt/kv/internal";
 import { resolveEndpoints } from "../../client/endpoints.ts";
 import { warn, type Terminal } from "../../terminal.ts";
 
@@ -48,7 +48,7 @@ export async function openCache(
   const addresses =
     endpoints === undefined ? [] : (await resolveEndpoints(endpoints, terminal)).addresses;
   const origin = {
-    endpoints: [...new Set(addresses.map(({ host, port }) => `${host.toLowerCase()}:${port}`))],
+    endpoints: originEndpoints(addresses),
     instance: JSON.stringify(instance),
   };
   // If one of these fails, so does writing the copy, which is reported.
