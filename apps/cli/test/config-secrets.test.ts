@@ -59,6 +59,41 @@ it.for([
   expect((await config(`${line} --reveal`)).stdout).toContain("hunter");
 });
 
+it("masks drafts and releases in the log", async () => {
+  const dump = async (...flags: string[]): Promise<string> => {
+    const { stdout } = await dt(["log", "dump", "data/node-1", ...flags], { cwd });
+    return stdout.replace(/(?<="payloadBase64":")[^"]*/gu, (text) => atob(text));
+  };
+  expect(await dump()).toMatch(/ session .*\*{6}/u);
+  expect(await dump()).not.toContain("pay/prod/draft");
+  expect(await dump("-o", "json")).toContain('"isMasked":true');
+  expect(await dump("-o", "json")).not.toContain("hunter");
+  expect(await dump("-o", "json", "--reveal")).toMatch(/hunter2[^]*hunter7/u);
+});
+
+it("publishes no mask as the value of a secret", async () => {
+  await config("secret own/masks pw users/@0/pw");
+  await config("draft own/masks pw=real users/@0/pw=real filler=******");
+  expect((await config("publish own/masks")).code).toBe(0);
+  writeFileSync(join(cwd, "masked.yml"), 'pw: real\nusers: [{pw: "******users/@0/pw"}]');
+  await config("draft own/masks pw=******");
+  for (const line of ["publish own/masks", "publish own/masks --from masked.yml"]) {
+    expect(await config(line)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("is a mask"),
+    });
+  }
+});
+
+it("withholds a value that only a base marks", async () => {
+  await config("secret own/lower token");
+  for (const name of ["own/lower", "own/upper"]) {
+    await config(`draft ${name} token=${name}`);
+    await config(`publish ${name}`);
+  }
+  expect(await config("export own/upper --base own/lower")).toMatchObject({ code: 2, stdout: "" });
+});
+
 it("prints no listing with masks to a pipe", async () => {
   expect(await config("get pay")).toMatchObject({ code: 2, stdout: "" });
 });

@@ -19,6 +19,7 @@ export { SHARED } from "./releases/values/profile-secrets.ts";
 export * from "./releases/values/secrets.ts";
 export { keepSecrets, secretName, secretsIn } from "./releases/values/kept-secrets.ts";
 export {
+  mayHaveRecord,
   mayHaveSecret,
   recordsByNamespace,
   type KeyNode,

@@ -1,11 +1,11 @@
 import { join } from "node:path";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { EntryType } from "@dt/raft";
 import { inspectLog, type InspectedRecord } from "@dt/raft-log-file";
-import { BatchPutWalk, DIRECTORY_KINDS, EntryKind } from "@dt/kv/internal";
+import { BatchPutWalk, DIRECTORY_KINDS, EntryKind, MASK, mayHaveRecord } from "@dt/kv/internal";
 import type { CliContext } from "../cli-context.ts";
 import { shortText } from "../kv/node-text.ts";
 import { print } from "../terminal.ts";
-import { readInput } from "../input/input.ts";
 import { findDataDirectory } from "./data-directory.ts";
 import { payloadDecoder } from "./payload-decoder.ts";
 
@@ -16,8 +16,12 @@ export interface DumpOptions {
   readonly group: number;
   readonly from: number;
   readonly to?: number;
+  readonly reveal: boolean;
   readonly output: "table" | "json";
 }
+
+/** A decoded payload, null for a raw one, or the mask for one that is withheld. */
+type Decoded = object | null | typeof MASK;
 
 const TYPE_NAMES = namesOf(EntryType);
 const TREE_KINDS = namesOf(EntryKind);
@@ -36,40 +40,43 @@ export async function dumpLog(
   options: DumpOptions,
 ): Promise<void> {
   const directory = join(findDataDirectory(terminal.cwd, name), String(options.group));
-  if (options.proto !== undefined) {
-    // protobufjs reads the file itself, without a limit.
-    await readInput(terminal, options.proto);
-  }
-  const decode = await payloadDecoder(terminal.cwd, options);
+  const decode = await payloadDecoder(terminal, options);
   const format = options.output === "json" ? formatRecord : describeRecord;
+  // The marks can be in a snapshot or a later entry, so every draft and release counts as secret.
+  const masks = !options.reveal && options.group === CONFIG_GROUP_ID;
   for await (const record of inspectLog(directory)) {
     if (record.index > (options.to ?? Infinity)) {
       break;
     }
     if (record.index >= options.from) {
-      await print(terminal.stdout, format(record, decode(record)));
+      const isMasked = masks && mayHaveRecord(record.payload);
+      await print(terminal.stdout, format(record, isMasked ? MASK : decode(record)));
     }
   }
 }
 
-function formatRecord(record: InspectedRecord, decoded: object | null): string {
+function formatRecord(record: InspectedRecord, decoded: Decoded): string {
   const { payload, timestampMs, ...fields } = record;
   return `${JSON.stringify({
     ...fields,
     type: typeName(record),
     kind: kindName(record),
     time: new Date(timestampMs).toISOString(),
-    payloadBase64: payload.toString("base64"),
-    ...(decoded === null ? {} : { decoded }),
+    ...(decoded === MASK
+      ? { isMasked: true }
+      : { payloadBase64: payload.toString("base64"), ...(decoded !== null && { decoded }) }),
   })}\n`;
 }
 
-function describeRecord(record: InspectedRecord, decoded: object | null): string {
+function describeRecord(record: InspectedRecord, decoded: Decoded): string {
   const { index, term, timestampMs, payload } = record;
   const what = `${typeName(record)} ${kindName(record)}`.trimEnd();
   const time = new Date(timestampMs).toISOString();
-  const text = decoded === null ? describePayload(record) : JSON.stringify(decoded);
-  return `${index}  term ${term}  ${time}  ${what}  ${payload.length} bytes  ${text}\n`;
+  const head = `${index}  term ${term}  ${time}  ${what}  ${payload.length} bytes`;
+  if (decoded === MASK) {
+    return `${head}  ${MASK} (a draft or a release: pass --reveal)\n`;
+  }
+  return `${head}  ${decoded === null ? describePayload(record) : JSON.stringify(decoded)}\n`;
 }
 
 /** Shows the key and value of each put. Shows other payloads as text where possible. */

@@ -48,6 +48,7 @@ export function registerLogCommands(program: Command, context: CliContext): void
     .option("--to <index>", "last entry to print", positiveInteger)
     .option("--proto <file>", "decode the payloads of normal entries with this .proto file")
     .option("--message <type>", "message type of the payloads, for --proto")
+    .option("--reveal", "print the payloads of drafts and releases, which may have secrets", false)
     .addOption(outputOption())
     .action((directory, options) => dumpLog(context, directory, options));
 

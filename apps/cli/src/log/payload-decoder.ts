@@ -1,10 +1,13 @@
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { callbackify } from "node:util";
 import { EntryType } from "@dt/raft";
 import type { InspectedRecord } from "@dt/raft-log-file";
 import protobuf from "protobufjs";
 import { readLevel } from "@dt/raft/internal";
-import { fileError, usageError } from "../cli-error.ts";
+import { CliError, fileError, usageError } from "../cli-error.ts";
+import { readInput } from "../input/input.ts";
+import type { Terminal } from "../terminal.ts";
 
 const RAFT_PROTO = join(
   dirname(fileURLToPath(import.meta.resolve("@dt/raft"))),
@@ -17,17 +20,17 @@ export type PayloadDecoder = (record: InspectedRecord) => object | null;
 
 /** Decodes configuration and feature level entries. With `proto`, also decodes normal entries as `message`. */
 export async function payloadDecoder(
-  cwd: string,
+  terminal: Terminal,
   { proto, message }: { readonly proto?: string; readonly message?: string },
 ): Promise<PayloadDecoder> {
   if ((proto === undefined) !== (message === undefined)) {
     throw usageError("--proto and --message must be used together");
   }
-  const config = await typeIn(RAFT_PROTO, CONFIG_TYPE);
+  const config = await typeIn(terminal, RAFT_PROTO, CONFIG_TYPE);
   const normal =
     proto === undefined || message === undefined
       ? null
-      : await typeIn(resolve(cwd, proto), message);
+      : await typeIn(terminal, resolve(terminal.cwd, proto), message);
   return ({ type, payload }) => {
     if (type === EntryType.level) {
       return readLevel(payload, 0, payload.length);
@@ -38,11 +41,14 @@ export async function payloadDecoder(
   };
 }
 
-async function typeIn(file: string, name: string): Promise<protobuf.Type> {
+async function typeIn(terminal: Terminal, file: string, name: string): Promise<protobuf.Type> {
+  const root = new protobuf.Root();
+  // By default, protobufjs reads a file and its imports without a limit.
+  root.fetch = callbackify(async (path: string) => (await readInput(terminal, path)).toString());
   try {
-    return (await protobuf.load(file)).lookupType(name);
+    return (await root.load(file)).lookupType(name);
   } catch (cause) {
-    throw fileError(file, cause);
+    throw cause instanceof CliError ? cause : fileError(file, cause);
   }
 }
 

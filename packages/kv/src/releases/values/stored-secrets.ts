@@ -27,6 +27,12 @@ export function recordsByNamespace(nodes: Iterable<KeyNode>): Map<string, Stored
   return records;
 }
 
+/** Whether the payload of a log entry may name a draft or a release. Every kind of write has its keys verbatim, also inside a session. */
+export function mayHaveRecord(payload: Buffer): boolean {
+  const at = payload.indexOf(`${RELEASES_ROOT}/`);
+  return at >= 0 && /\/(?:draft|releases\/\d)/u.test(payload.toString("latin1", at));
+}
+
 /**
  * Whether a draft or release of the namespace may have a marked secret. A record counts as secret if the marks cannot be read,
  * if they may have been deleted with the namespace, or if the namespace has marks and the record is corrupt.
