@@ -160,26 +160,6 @@ pool: 5
     expect(stderr).toContain("dt: warning: api/secretKey is another spelling of api.secret-key");
   });
 
-  it("publishes no draft that adds a rival spelling, unless one edit sets both", async () => {
-    await publish("rival", { "a.yml": "max-size: 1\nall-hosts: [a, b]\nlog: {Cart: info}" });
-    for (const [edit, code] of [
-      ["maxSize=2", 1],
-      ["allHosts/@0=a", 1],
-      ["log/cart=warn", 0],
-      ["maxSize=2 --delete max-size", 0],
-      ["maxSize=2 max_size=3", 0],
-      ["max_size=4", 0],
-    ] as const) {
-      await config(`draft rival --discard ${edit}`);
-      const result = await config("publish rival");
-      expect([edit, result.code, result.stderr.includes("another spelling")]).toEqual([
-        edit,
-        code,
-        code === 1,
-      ]);
-    }
-  });
-
   it("serves no other application's file to one that was named or published", async () => {
     write("apart", { "web.yml": "db: web", "web-admin.yml": "db: admin", "pay-prod.yml": "x: 1" });
     await config("import apart --prefix apart --application web --application web-admin");

@@ -52,7 +52,7 @@ export type KvFault =
            */
           | "DT_KV_RELEASE_DAMAGED"
           /**
-           * A release is ambiguous, would lose a secret or violates the namespace's JSON Schema, or the schema is invalid or exceeds a limit.
+           * A release would lose a secret or violates the namespace's JSON Schema, or the schema is invalid or exceeds a limit.
            * Remedy: Fix each item of `fault.problems`.
            */
           | "DT_KV_RELEASE_INVALID"

@@ -58,7 +58,6 @@ import {
   type RollingOptions,
 } from "./rollouts/rollout.ts";
 import { keepSecrets, type WithSecrets } from "./values/kept-secrets.ts";
-import { checkDraftSpellings } from "./values/rival-spellings.ts";
 import { checkNoMasks, checkSecretsKnown, secretsOf } from "./values/secrets.ts";
 import { isReordered, type StoredValues } from "./values/stored-values.ts";
 
@@ -441,9 +440,7 @@ export class Releases {
     if (values === undefined && deleteSecrets.length > 0) {
       throw malformed("deleteSecrets does not apply to the draft; delete the keys with an edit");
     }
-    if (values === undefined) {
-      checkDraftSpellings(seen);
-    } else {
+    if (values !== undefined) {
       checkSecretsKnown(seen);
     }
     checkNoMasks(values ?? seen.values, seen.base?.values, marks);
