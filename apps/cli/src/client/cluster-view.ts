@@ -16,6 +16,8 @@ export type NodeView =
       readonly isReachable: true;
       readonly nodeId: number;
       readonly clusterId: string;
+      /** The start of the node's history. Present after a recovery or a restore. */
+      readonly historyStartMs?: number;
       readonly role: RoleName;
       readonly term: number;
       readonly leaderId: number;
@@ -44,6 +46,9 @@ export interface ClusterView {
 
 /** Indexed by the role's wire value. */
 const ROLES: readonly RoleName[] = ["follower", "preCandidate", "candidate", "leader"];
+
+/** Why a client rejects a node after it has met another cluster, or a later history. */
+const FOREIGN: ReadonlySet<string> = new Set(["DT_RAFT_WRONG_CLUSTER", "DT_RAFT_WRONG_HISTORY"]);
 
 /** Fetches every node's status. A node that does not respond within `timeoutMs` is unreachable. */
 export async function viewCluster(
@@ -88,6 +93,16 @@ export async function findUnlistedLeader(
   return isListed ? null : { host: member.host, port: member.port };
 }
 
+/** Whether the nodes belong to several clusters or histories. A node without a log has no history yet. */
+export function isMixed({ nodes }: ClusterView): boolean {
+  const origins = nodes.flatMap((node) =>
+    node.isReachable && node.commitIndex > 0 ? `${node.historyStartMs ?? 0} ${node.clusterId}` : [],
+  );
+  return (
+    new Set(origins).size > 1 || nodes.some((node) => !node.isReachable && FOREIGN.has(node.reason))
+  );
+}
+
 /** Returns null unless changed addresses may be why there is no leader. */
 export function adviceOnAddresses({ nodes, leader }: ClusterView): string | null {
   const moves = nodes.flatMap((node) => (node.isReachable ? (node.move ?? []) : []));
@@ -101,7 +116,15 @@ async function viewNode(
 ): Promise<NodeView> {
   const name = formatAddress(address);
   try {
-    return describeNode(name, await client.status(address, timeoutMs));
+    // The client closes its connections when it meets a later history.
+    const reply = await client
+      .status(address, timeoutMs)
+      .catch((error: unknown) =>
+        errorCode(error) === "DT_RPC_CLOSED"
+          ? client.status(address, timeoutMs)
+          : Promise.reject(error),
+      );
+    return describeNode(name, reply);
   } catch (error) {
     return { address: name, isReachable: false, reason: reasonOf(error) };
   }
@@ -124,11 +147,13 @@ function describeNode(address: string, reply: StatusReply): NodeView {
   }
   const { term, leaderId, commitIndex, appliedIndex, lastIndex, durableIndex, stoppedCode } = group;
   const move = describeMove(reply);
+  const history = group.configuration?.history;
   return {
     address,
     isReachable: true,
     nodeId: reply.nodeId,
     clusterId: reply.clusterId,
+    ...(history && { historyStartMs: history.startMs }),
     role: ROLES[group.role] ?? "follower",
     term,
     leaderId,

@@ -23,6 +23,7 @@ import { formatWeakParts, weakPartsOf, type ClusterLayout } from "./weak-parts.t
 import {
   adviceOnAddresses,
   findUnlistedLeader,
+  isMixed,
   viewCluster,
   type ClusterView,
   type NodeView,
@@ -35,7 +36,7 @@ const ELECTION_MS = 3000;
 export function registerStatusCommand(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "status")
     .description(
-      "show the status of each endpoint and of the leader; exits with 5 if the config group has no leader",
+      "show the status of each endpoint and of the leader; exits with 5 if the config group has no leader, and with 1 if the endpoints belong to different clusters or histories",
     )
     .action((options: AdminCommandOptions) => showStatus(context, options));
 }
@@ -133,6 +134,13 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
     const ages = scrubs.map(({ nodeId, ageMs }) => `${span(ageMs)} ago on node ${nodeId}`);
     await print(stdout, `last full scrub: ${ages.join(", ")}\n`);
   }
+  if (isMixed(view)) {
+    await print(
+      stderr,
+      "dt: the endpoints belong to different clusters or histories; correct the endpoints, and stop the nodes that a recovery or restore has replaced\n",
+    );
+    context.exitCode = CliExit.failed;
+  }
   if (view.leader === null) {
     const reachable = view.nodes.filter((node) => node.isReachable).length;
     await print(stderr, `dt: no leader; ${reachable} of ${view.nodes.length} nodes respond\n`);
@@ -183,7 +191,7 @@ function describeFailedRollout(namespace: string): string {
   return `the last rollout of ${namespace} failed and was rolled back: see dt config history ${namespace}`;
 }
 
-/** Skips nodes that do not provide a report, or deny it to this user. */
+/** Skips removed nodes, and those that do not provide a report or deny it to this user. */
 async function readReports(
   client: RaftClient,
   addresses: readonly HostPort[],
@@ -192,7 +200,9 @@ async function readReports(
 ): Promise<NodeReport[]> {
   const reachable = nodes.flatMap((node, at) => {
     const address = addresses[at];
-    return node.isReachable && address !== undefined ? [{ nodeId: node.nodeId, ...address }] : [];
+    return node.isReachable && !node.isRemoved && address !== undefined
+      ? [{ nodeId: node.nodeId, ...address }]
+      : [];
   });
   const responses = await askNodes(client, reachable, timeoutMs, 0, true);
   return responses.flatMap(({ report }) => report ?? []);
