@@ -1,5 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { GroupRow } from "@dt/cluster";
 import { makeScramSecret } from "@dt/rpc";
 import type { Cluster, ClusterNode } from "@dt/server";
 import { prepareCluster } from "@dt/server/internal";
@@ -97,4 +98,21 @@ it("dt cluster status shows a node that is rejected for its wiped disk, and dt c
     expect(added.code).not.toBe(CliExit.ok);
     expect(added.stderr).toContain("node 3: is a member, but has another data directory");
   }
+});
+
+it("the wiped node does not count as serving, and gets no replica", async () => {
+  const dt = (line: string) =>
+    run([...line.split(" "), "--user", "node", "--password-file", RIGHT], {
+      env: { DT_ENDPOINTS: cluster.endpoints },
+    });
+  expect((await dt("cluster nodes")).stdout).toMatch(/^3 .* rejected: DT_RAFT_WRONG_STORE /mu);
+  const [config] = JSON.parse((await dt("cluster groups -o json")).stdout) as GroupRow[];
+  expect(config).toMatchObject({ nodes: [{ nodeId: 1 }, { nodeId: 2 }], outlook: { spare: 0 } });
+  const balanced = await dt("cluster balance --dry-run --timeout 2s");
+  expect(balanced.stderr).toContain("DT_SERVER_NODES_AWAY");
+  expect(await dt("mq topic create jobs --partitions 3 --replicas 1")).toMatchObject({ code: 0 });
+  const groups = JSON.parse((await dt("cluster groups -o json")).stdout) as GroupRow[];
+  const partitions = groups.filter(({ wantedReplicas }) => wantedReplicas === 1);
+  expect(new Set(partitions.flatMap(({ members }) => members))).toEqual(new Set([1, 2]));
+  expect(await dt("cluster remove 3 --yes")).toMatchObject({ code: 0 });
 });

@@ -211,7 +211,7 @@ async function printNodes(
 
 function stateOf({ reason, isDrained }: NodeRow): string {
   if (reason !== "") {
-    return `no response: ${reason}`;
+    return `${reason === "DT_RAFT_WRONG_STORE" ? "rejected" : "no response"}: ${reason}`;
   }
   return isDrained ? "drained" : "serves";
 }

@@ -2,10 +2,10 @@ import type { KvStateMachine } from "@dt/kv";
 import { localNamespaces } from "@dt/kv/internal";
 import { type RaftGroup, KNOWN_FEATURE_LEVEL } from "@dt/raft";
 import type { NodeClient } from "../config-group/node-client.ts";
-import type { ReportedHealth } from "../gen/groups.ts";
+import type { NodeReport, ReportedHealth } from "../gen/groups.ts";
 import type { LocalMetadata } from "../groups/local-metadata.ts";
 import { buildClusterStatus, type ClusterStatus } from "../status/cluster-status.ts";
-import { askNodes } from "../status/node-reports.ts";
+import { askNodes, WRONG_STORE } from "../status/node-reports.ts";
 import { lastBackupMs } from "./last-backup.ts";
 import type { MemberWatch } from "./member-watch.ts";
 import type { Scrubber } from "./scrubber.ts";
@@ -21,6 +21,8 @@ interface HealthParts {
   readonly scrubber: Scrubber;
   /** Whether the node requires logins, but permissions are not enforced. */
   readonly ignoresRoles: () => boolean;
+  /** The members that this node has no connection to, because one side rejects the other. */
+  readonly rejections: () => readonly { readonly nodeId: number; readonly code: string }[];
   readonly reconciler: { readonly incompleteCount: number };
 }
 
@@ -65,6 +67,15 @@ export class NodeHealth {
         hasFailed ? namespace : [],
       ),
     };
+  }
+
+  /** A rejection does not say which side is wrong, so only the leader reports them. */
+  wrongStores(): Pick<NodeReport, "wrongStores"> {
+    const { group, rejections } = this.#parts;
+    const nodeIds = (group.isLeader ? rejections() : []).flatMap(({ nodeId, code }) =>
+      code === WRONG_STORE ? nodeId : [],
+    );
+    return nodeIds.length === 0 ? {} : { wrongStores: { nodeIds } };
   }
 
   /** Builds the status from this node's copy of the cluster metadata. Null if it knows a leader, or reaches enough voters to elect one. */

@@ -238,6 +238,7 @@ export class NodeHost {
       members: this.#members,
       client,
       ignoresRoles: () => security.serverOptions.auth !== undefined && !acl.isOn,
+      rejections: () => raft.transport.rejections(),
     });
     addReportService(commands, {
       health,

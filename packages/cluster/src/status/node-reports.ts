@@ -13,6 +13,8 @@ const MAX_BACKOFF_MS = 500;
 /** A report from this group id on lists no groups. */
 export const NO_GROUP: number = 0xffff_ffff;
 
+export const WRONG_STORE = "DT_RAFT_WRONG_STORE";
+
 /** The report of a node about its groups, or why there is none. */
 export interface NodeResponse {
   readonly nodeId: number;
@@ -125,16 +127,19 @@ function bySender(
   });
 }
 
-/** Requests a report from each address in parallel, on the groups from `firstGroupId` on. Never rejects. */
-export function askAddresses(
+/**
+ * Requests a report from each address in parallel, on the groups from `firstGroupId` on. Never rejects. A member whose data
+ * directory the leader rejects can neither vote nor get a replica, so its report is dropped.
+ */
+export async function askAddresses(
   raft: RaftClient,
   nodes: readonly Member[],
   timeoutMs: number,
   firstGroupId: number = 0,
   withHealth: boolean = false,
 ): Promise<NodeResponse[]> {
-  return Promise.all(
-    nodes.map(async ({ nodeId, host, port }) => {
+  const responses = await Promise.all(
+    nodes.map(async ({ nodeId, host, port }): Promise<NodeResponse> => {
       try {
         const service = serviceOn(await connectWithin(raft, { host, port }, timeoutMs), timeoutMs);
         return { nodeId, report: await service.report({ firstGroupId, withHealth }), reason: "" };
@@ -142,6 +147,12 @@ export function askAddresses(
         return { nodeId, report: null, reason: errorCode(error) };
       }
     }),
+  );
+  const rejected = new Set(responses.flatMap(({ report }) => report?.wrongStores?.nodeIds ?? []));
+  return responses.map((response) =>
+    response.report !== null && rejected.has(response.report.nodeId)
+      ? { nodeId: response.nodeId, report: null, reason: WRONG_STORE }
+      : response,
   );
 }
 
