@@ -1,11 +1,14 @@
 import { cpSync, globSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { ClusterAdmin } from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing/internal";
 import { until } from "@dt/test-kit";
 import { scratchDirectory } from "@dt/test-kit/scratch";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { type Database, defineService } from "../src/index.ts";
+import { serviceStatus } from "../src/inspection/service-status.ts";
 import type { Prepared } from "../src/replica/effect-log.ts";
 import { EntryKind } from "../src/replica/entries.ts";
 import { loadSqlite } from "../src/sqlite/connection.ts";
@@ -197,6 +200,9 @@ describe("after an upgrade of Node, replicas that have not applied their own log
     const { cluster, client, upgrade, rowsOf } = await restartBehind();
     await until("a warning", () => cluster.warnings.get(2)?.join().includes("waits for node 1"));
     await expect(cluster.nodes.get(2)?.ready({ timeoutMs: 0 })).rejects.toThrow("not ready");
+    await using raft = new RaftClient({ endpoints: cluster.endpoints, ...TIMEOUT });
+    const [status] = await serviceStatus(raft, await new ClusterAdmin(raft, TIMEOUT).status());
+    expect(status?.shards[0]?.replicas[1]?.problem).toContain("another version of SQLite");
     await upgrade(1);
     await client.run(DIFFERENT);
     await cluster.nodes.get(2)?.ready(TIMEOUT);

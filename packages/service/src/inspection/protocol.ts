@@ -20,7 +20,7 @@ export interface ReplicaReport {
   readonly migrations: number;
   /** The migrations and methods in the node's code that are not enabled yet, such as `write book`. */
   readonly pending: readonly string[];
-  /** On the leader, why something is pending. Otherwise empty. */
+  /** Why the replica cannot apply entries, or on the leader, why something is pending. Otherwise empty. */
   readonly obstacle: string;
   /** On the leader, each timer that fails or stays due, with the cause. Otherwise empty. */
   readonly timerProblems: readonly string[];

@@ -31,6 +31,9 @@ export const ANY_SHARD = -1;
 
 type Read = (state: unknown, input: unknown, context: ReadContext) => unknown;
 
+const BLOCKED =
+  "the replica serves no calls, because it cannot verify an entry from another version of SQLite; see the node's log";
+
 /** Serves the calls that reach one replica of a shard. */
 export class Shard {
   readonly routes: ReadonlyMap<string, Route>;
@@ -104,6 +107,7 @@ export class Shard {
     const { service, progress } = replica;
     const { appliedIndex, divergedIndex = 0 } = group.status();
     const pending = progress.pending().filter((each) => isMigration(each) || isMethod(each));
+    const upgradeObstacle = group.isLeader && pending.length > 0 ? this.#upgrader.obstacle : "";
     return {
       shard: this.#number,
       state: service.state === "sqlite" ? "sqlite" : "memory",
@@ -111,7 +115,7 @@ export class Shard {
       appliedMigrations: [...progress.enabled].filter((each) => isMigration(each)).length,
       migrations: service.migrations.length,
       pending,
-      obstacle: group.isLeader && pending.length > 0 ? this.#upgrader.obstacle : "",
+      obstacle: replica.stateMachine.blockedEntry ? BLOCKED : upgradeObstacle,
       divergedIndex: replica.outvotedIndex || divergedIndex,
     };
   }
