@@ -234,7 +234,10 @@ test("a snapshot whose name cannot be synced is not stored, and does not reappea
   let isBroken = true;
   disk.fault = ({ kind, path }) =>
     isBroken && kind === "syncDirectory" && path === SNAPSHOTS ? { error: "EIO" } : null;
-  await expect(save(store, 20)).rejects.toMatchObject({ code: "DT_SNAPSHOT_IO" });
+  await expect(save(store, 20)).rejects.toMatchObject({
+    code: "DT_SNAPSHOT_IO",
+    message: expect.stringContaining("failed with EIO"),
+  });
   isBroken = false;
   await save(store, 15);
   await store.close();

@@ -1,4 +1,4 @@
-import { CodedError } from "@dt/codec/internal";
+import { CodedError, errorCodeOf } from "@dt/codec/internal";
 
 /** The code and details of a `SnapshotError`. The error reference lists every code and how to handle it. */
 export type SnapshotFault =
@@ -44,11 +44,11 @@ export class SnapshotError extends CodedError<SnapshotFault> {
   override readonly name = "SnapshotError" as const;
 
   constructor(fault: SnapshotFault, options?: ErrorOptions) {
-    super(fault, describe(fault), true, options);
+    super(fault, describe(fault, errorCodeOf(options?.cause)), true, options);
   }
 }
 
-function describe(fault: SnapshotFault): string {
+function describe(fault: SnapshotFault, causeCode: string): string {
   switch (fault.code) {
     case "DT_SNAPSHOT_NOT_FOUND":
       return `snapshot ${fault.id} does not exist`;
@@ -59,7 +59,7 @@ function describe(fault: SnapshotFault): string {
     case "DT_SNAPSHOT_NO_SPACE":
       return `no space for ${fault.file}; the snapshot was not stored`;
     case "DT_SNAPSHOT_IO":
-      return `${fault.operation} of ${fault.file} failed`;
+      return `${fault.operation} of ${fault.file} failed${causeCode && ` with ${causeCode}`}`;
     case "DT_SNAPSHOT_CLOSED":
       return `${fault.directory} is not open`;
   }
