@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
 import {
   checkAddresses,
+  errorCode,
   formatAddress,
   invalidMembers,
   undoJoining,
@@ -41,7 +42,14 @@ export function registerMemberCommands(cluster: Command, context: CliContext): v
     .addOption(groupOption())
     .description("list the voters and observers of a group, and their replication progress")
     .action((options: GroupOptions) =>
-      show(context, options, (client, time) => viewMembers(client, time, options.group)),
+      show(context, options, (client, time) =>
+        viewMembers(client, time, options.group).catch((error: unknown) => {
+          if (options.group !== CONFIG_GROUP_ID && errorCode(error) === "DT_RAFT_NO_LEADER") {
+            context.advice = `group ${options.group} has no leader; dt cluster groups shows its members and the cause`;
+          }
+          throw error;
+        }),
+      ),
     );
   adminCommand(cluster, "add")
     .argument("<id=host:port>", "the new node, already running with cluster.join", parseMember)

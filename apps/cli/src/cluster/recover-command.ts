@@ -1,4 +1,10 @@
-import { ClusterAdmin, CONFIG_GROUP_ID, GroupAdmin, type ClusterStatus } from "@dt/cluster";
+import {
+  ClusterAdmin,
+  CONFIG_GROUP_ID,
+  GroupAdmin,
+  type ClusterStatus,
+  type GroupEntry,
+} from "@dt/cluster";
 import {
   applyClusterRecovery,
   finishClusterRecovery,
@@ -23,7 +29,7 @@ import { adminCommand, type AdminCommandOptions } from "./admin.ts";
 import { printRows } from "./groups-command.ts";
 
 const RECOVERED =
-  "recovered; restore the replica counts with dt cluster add and dt cluster balance\n";
+  "recovered; to restore the replica counts, add new nodes, and run dt cluster balance\n";
 const ALREADY_RECOVERED =
   "already recovered: every group has its majority, so nothing was changed\n";
 
@@ -88,11 +94,20 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<vo
   await printRows(context, options, status.groups, footer);
 }
 
+/** The groups that a recovery or a restore has started empty. */
+async function emptiedGroups(
+  raft: RaftClient,
+  timeoutMs: number,
+): Promise<{ readonly groupId: number; readonly entry: GroupEntry }[]> {
+  const groups = wantedGroups(await new GroupAdmin(raft, { timeoutMs }).list());
+  return groups.filter(({ entry }) => entry.emptiedMs !== undefined);
+}
+
 /** Gives each emptied partition the queue settings of its topic's other partitions. */
 async function restoreQueueSettings(raft: RaftClient, timeoutMs: number): Promise<void> {
   const emptied = new Set(
-    wantedGroups(await new GroupAdmin(raft, { timeoutMs }).list()).flatMap(({ groupId, entry }) =>
-      entry.kind === PARTITION_KIND && entry.emptiedMs !== undefined ? groupId : [],
+    (await emptiedGroups(raft, timeoutMs)).flatMap(({ groupId, entry }) =>
+      entry.kind === PARTITION_KIND ? groupId : [],
     ),
   );
   const topics = emptied.size === 0 ? [] : await new TopicAdmin(raft, { timeoutMs }).list();
@@ -107,10 +122,10 @@ async function restoreQueueSettings(raft: RaftClient, timeoutMs: number): Promis
   }
 }
 
-/** For a run that has found nothing to do. Throws a usage error unless the nodes in `--confirm` are removed, and every group is available. */
+/** For a run that has found nothing to do. Throws a usage error unless what `--confirm` names is removed or emptied, and every group is available. */
 async function requireRecovered(
   raft: RaftClient,
-  { confirm, timeout }: RecoverOptions,
+  { confirm, empty = [], timeout }: RecoverOptions,
 ): Promise<ClusterStatus> {
   const status = await new ClusterAdmin(raft, { timeoutMs: timeout }).status();
   const unavailable = status.groups.flatMap(({ groupId, state, outlook }) =>
@@ -120,6 +135,19 @@ async function requireRecovered(
     throw usageError(
       `group ${unavailable.join(", ")} is unavailable, but this command cannot recover it now, so nothing was changed; dt cluster groups shows why. If its replicas cannot start, use dt log recover --group. If that cannot open any replica, pass the group to --empty`,
     );
+  }
+  if (
+    empty.length > 0 &&
+    confirm ===
+      sentenceOf(
+        [],
+        empty.toSorted((a, b) => a - b),
+      )
+  ) {
+    const emptied = await emptiedGroups(raft, timeout);
+    if (empty.every((id) => emptied.some(({ groupId }) => groupId === id))) {
+      return status;
+    }
   }
   const named = nodesIn(confirm ?? "");
   const leader = status.nodes.find(({ nodeId }) => nodeId === status.groups[0]?.leaderId);
