@@ -67,10 +67,11 @@ export class ProduceHandler {
     this.#term = term ?? 0;
     if (term !== null) {
       this.#sequences.clear(term);
+      this.checkBacklog();
     }
   }
 
-  /** Called with each retention check, so a burst that workers clear between two checks is not rejected. */
+  /** Called for a new leader and with each retention check, so a burst that workers clear between two checks is not rejected. */
   checkBacklog(): void {
     this.#isBacklogFull = isBacklogFull(this.#state, this.#options());
   }
