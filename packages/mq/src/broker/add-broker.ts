@@ -7,6 +7,7 @@ import { PartitionHost } from "../server/partition-host.ts";
 import { addTopicCommands } from "../server/topic-commands.ts";
 import { COORDINATOR_OPTIONS } from "../topic/coordinators.ts";
 import { auditCoordinator, auditPartition, auditSchedules } from "./audited-commands.ts";
+import { restoreSettings } from "./emptied-partition.ts";
 import { LocalTopics } from "./local-topics.ts";
 import { addHistoriesCommand, publishHistories } from "./published-histories.ts";
 import { addSchedules } from "./schedules/schedule-commands.ts";
@@ -60,7 +61,7 @@ export function addBroker(node: OpenNode): Broker {
       options: COORDINATOR_OPTIONS,
     };
   };
-  const partition: GroupKind = (groupId): GroupParts => {
+  const partition: GroupKind = (groupId, { emptiedMs }): GroupParts => {
     let log: (PartitionLog & { roll(): void }) | null = null;
     let leaderTerm: number | null = null;
     const parts = partitions.parts(() => topics.optionsOf(groupId), {
@@ -72,6 +73,9 @@ export function addBroker(node: OpenNode): Broker {
         !guard.isOn ||
         (guard.isCurrent(request, false) &&
           guard.allowsTopic(request.connection.peer, "read", topics.nameOf(groupId))),
+      ...(emptiedMs !== undefined && {
+        restoreSettings: (queue: string) => restoreSettings(node, topics, groupId, queue),
+      }),
       log: () => log,
       diskBytes: () =>
         diskUsage(join(node.directory.path, String(groupId)), node.directory.fileSystem),
