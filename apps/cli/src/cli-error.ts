@@ -31,9 +31,9 @@ export type CliFault =
   | { readonly code: "DT_CLI_NO_QUEUE"; readonly message: string }
   /**
    * The job or schedule does not exist, or the job cannot be canceled.
-   * Remedy: Check `dt mq queue list`.
+   * Remedy: Check `dt mq queue list` or `dt mq schedule list`.
    */
-  | { readonly code: "DT_CLI_NO_JOB"; readonly message: string }
+  | { readonly code: "DT_CLI_NO_JOB"; readonly message: string; readonly isSchedule?: boolean }
   /**
    * The key is a directory and has no value.
    * Remedy: Use `dt kv list KEY`.
@@ -91,7 +91,7 @@ export type CliFault =
       readonly isInterrupted?: boolean;
     }
   /**
-   * An input line is invalid, or a send failed. The reported number of messages was stored. After a failed
+   * An input line is invalid, a send failed, or the command was interrupted. The reported number of messages was stored. After a failed
    * send, those may not be the first ones.
    * Remedy: Send only the rest. A full retry creates duplicates.
    */
@@ -102,6 +102,8 @@ export type CliFault =
       readonly areFirst: boolean;
       readonly mayBeMore: boolean;
       readonly reason: string;
+      /** Interrupted by Ctrl-C or another signal. */
+      readonly isInterrupted?: boolean;
     }
   /**
    * Another client changed the keys during a rollback.
@@ -118,7 +120,7 @@ export type CliFault =
       readonly reason: string;
       readonly instances: readonly string[];
     }
-  /** You pressed Ctrl-C at a prompt. Nothing was changed. */
+  /** You pressed Ctrl-C at a prompt, or before the first message was sent. Nothing was changed. */
   | { readonly code: "DT_CLI_INTERRUPTED" }
   /**
    * The directory is not a node's data directory.

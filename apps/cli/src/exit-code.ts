@@ -17,7 +17,7 @@ export const CliExit = {
   unavailable: 5,
   /** The outcome of a write is unknown. Read the key before you retry, or use `--exactly-once`. */
   outcomeUnknown: 6,
-  /** Interrupted, for example by Ctrl-C. `import` reports what it stored. */
+  /** Interrupted, for example by Ctrl-C. `import` and `produce` report what they stored. */
   interrupted: 130,
 } as const;
 

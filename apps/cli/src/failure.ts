@@ -104,8 +104,9 @@ function describeCall(
 ): Failure {
   const { code, message } = nameCall(error);
   const exitCode = exitOfCall(error, code, isRead);
-  // A rejection by the store is a problem with the command, not with the cluster.
-  const isRejection = error instanceof KvError && !error.mayHaveExecuted;
+  // A rejection by the store or by a topic is a problem with the command, not with the cluster.
+  const isRejection =
+    (error instanceof KvError || error instanceof MqError) && !error.mayHaveExecuted;
   const unknown = isKv ? UNKNOWN_KEY_ADVICE : UNKNOWN_ADVICE;
   const usual = adviceOn(error) ?? (isRejection ? undefined : ADVICE_OF_CALLS);
   const advice = exitCode === CliExit.outcomeUnknown ? unknown : usual;
@@ -197,6 +198,9 @@ function exitOfCall(error: unknown, code: string, isRead: boolean): CliExit {
 }
 
 function adviceOnCli(fault: CliFault): string | undefined {
+  if (fault.code === "DT_CLI_NO_JOB" && fault.isSchedule === true) {
+    return "list the schedules: dt mq schedule list TOPIC";
+  }
   return fault.code === "DT_CLI_NOT_FOUND"
     ? NOT_FOUND_ADVICE[fault.kind ?? (trimKey(fault.key) === "" ? "root" : "key")]
     : ADVICE[fault.code];
@@ -220,11 +224,10 @@ function exitOfCli(fault: CliFault): CliExit {
     case "DT_CLI_INTERRUPTED":
       return CliExit.interrupted;
     case "DT_CLI_IMPORT_BROKEN_OFF":
+    case "DT_CLI_PRODUCE_BROKEN_OFF":
       if (fault.isInterrupted === true) {
         return CliExit.interrupted;
       }
-      return fault.mayBeMore ? CliExit.outcomeUnknown : CliExit.failed;
-    case "DT_CLI_PRODUCE_BROKEN_OFF":
       return fault.mayBeMore ? CliExit.outcomeUnknown : CliExit.failed;
     default:
       return CliExit.failed;
@@ -300,6 +303,11 @@ const ADVICE: Readonly<Record<string, string>> = {
   DT_MQ_TOPIC_UNKNOWN:
     "list the topics with dt mq topic list, or create it with dt mq topic create",
   DT_MQ_TOPIC_EXISTS: "inspect it with dt mq topic describe, or change it with dt mq topic alter",
+  DT_MQ_PARTITION_UNKNOWN: "list the partitions: dt mq topic describe TOPIC",
+  DT_MQ_GROUP_UNKNOWN: "list the consumer groups: dt mq group list",
+  DT_MQ_BACKLOG_FULL: "see which queue is behind: dt mq queue list TOPIC",
+  DT_MQ_NO_SPACE: ADVICE_OF_CALLS,
+  DT_MQ_LEVEL: ADVICE_OF_CALLS,
   DT_CLI_NO_QUEUE: "list the queues: dt mq queue list TOPIC",
   DT_CLI_NO_JOB: "list the queues: dt mq queue list TOPIC; stop a running job: dt mq job abort",
   DT_CLI_IS_DIRECTORY: "list it with dt kv list KEY",

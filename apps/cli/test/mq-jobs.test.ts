@@ -148,7 +148,35 @@ it("sets, lists, pauses and removes a schedule", async () => {
     { isPaused: false, message: { value: "hello", headers: { tag: "eu" } } },
   ]);
   expect((await schedule("remove", "ticks", "tick")).stdout).toBe("removed tick\n");
-  expect((await schedule("remove", "ticks", "tick")).stderr).toContain("DT_CLI_NO_JOB");
+  expect((await schedule("remove", "ticks", "tick")).stderr).toMatch(
+    /DT_CLI_NO_JOB.*\n.*dt mq schedule list/u,
+  );
+});
+
+it("blames the input, and not the cluster, for a schedule that cannot be stored", async () => {
+  await dt(["topic", "create", "small", "--max-batch-bytes", "1024"]);
+  for (const [args, text] of [
+    [["x", "--every", "1h", "--partition", "9"], /has no partition 9/u],
+    [["x", "--cron", "0 0 31 2 *"], /DT_MQ_OPTIONS/u],
+    [["x".repeat(1200), "--every", "1h"], /13\d\d bytes, but the topic's maxBatchBytes is 1024/u],
+    [["x".repeat(20_000), "--every", "1h"], /has 20000 bytes, but .* at most 16384/u],
+  ] as const) {
+    const { stderr } = await dt(["schedule", "set", "small", "s", ...args]);
+    expect(stderr).toMatch(text);
+    expect(stderr).not.toContain("dt cluster status");
+  }
+});
+
+it("reports how many messages an interrupted produce has stored", async () => {
+  await dt(["topic", "create", "typed"]);
+  const producer = new DtProcess(["mq", "produce", "typed"], { ...place, isTyped: true });
+  producer.type("one\ntwo");
+  await dt(["consume", "typed", "--follow", "--count", "2"]);
+  producer.kill("SIGINT");
+  expect(await producer.finished()).toMatchObject({
+    code: 130,
+    stderr: expect.stringContaining("2 messages are stored: interrupted\n"),
+  });
 });
 
 /** Runs `dt mq` for the queue `q` of a topic, and returns the output. */

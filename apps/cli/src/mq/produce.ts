@@ -5,9 +5,11 @@ import { CliError, usageError, messageOf } from "../cli-error.ts";
 import type { ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
 import { chunksOf, readInput } from "../input/input.ts";
+import { interruptible } from "../input/interruptible.ts";
 import { printOutput } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
 import { readLines, type Line } from "../input/read-lines.ts";
+import { StopSignal } from "../signals/stop-signal.ts";
 import type { Terminal } from "../terminal.ts";
 import { parseMessage } from "./parse-message.ts";
 import { withMq } from "./with-mq.ts";
@@ -67,14 +69,17 @@ export async function produce(
       : message;
     return isJob ? asJob(whole, job) : whole;
   };
+  const interruption = new AbortController();
   const messages =
     values.length > 0
       ? [values.map((value) => ({ message: { value } }))]
-      : readMessages(context.terminal, options);
+      : readMessages(context.terminal, options, interruption.signal);
   const source = options.id === undefined ? messages : [await atMostOne(messages)];
   const runs = await withMq(context, options, false, async (mq) => {
     await using producer = mq.producer({ compression, timeoutMs });
     const progress = startCount(context.terminal.stderr, "messages");
+    const isStreamed = values.length === 0 && options.format !== "whole" && source === messages;
+    using _stop = isStreamed ? stopReading(context.terminal, options, interruption) : null;
     try {
       return await sendAll(producer, topic, source, finish, progress);
     } finally {
@@ -83,6 +88,26 @@ export async function produce(
   });
   const count = runs.reduce((sum, run) => sum + run.count, 0);
   await printOutput(context, options, { topic, count, stored: runs }, () => describe(runs, count));
+}
+
+/** The first signal ends the input, so that the sends in flight can be counted. A second one ends the process. */
+function stopReading(
+  { stdin }: Terminal,
+  { file = "-" }: ProduceOptions,
+  interruption: AbortController,
+): StopSignal {
+  const stop = new StopSignal();
+  void stop.requested.then(() => {
+    interruption.abort();
+    if (file === "-") {
+      stdin.destroy();
+    }
+  });
+  void stop.insisted.then(() => {
+    stop.release();
+    process.kill(process.pid, "SIGINT");
+  });
+  return stop;
 }
 
 /** Reads the input before anything is sent, because queues would run only the first of several messages with one id. */
@@ -202,7 +227,7 @@ export async function sendAll(
   if (failures.length > 0) {
     // Report an unknown outcome first, because rerunning the command could duplicate messages.
     const unknown = failures.find((error) => isCallError(error) && error.mayHaveExecuted);
-    const cause = unknown ?? failures[0];
+    const cause = unknown ?? failures.find((error) => !isInterruption(error)) ?? failures[0];
     if (stored === 0) {
       throw cause instanceof CliError && cause.fault.code === "DT_CLI_USAGE"
         ? new CliError(
@@ -211,14 +236,20 @@ export async function sendAll(
           )
         : cause;
     }
-    const reason = (failedLine === undefined ? "" : `line ${failedLine}: `) + messageOf(cause);
+    const isInterrupted = isInterruption(cause);
+    const place = failedLine === undefined ? "" : `line ${failedLine}: `;
+    const reason = isInterrupted ? "interrupted" : place + messageOf(cause);
     // If only the input was invalid, all earlier lines are stored.
     const areFirst =
       failedLine !== undefined || failures.every((error) => error instanceof CliError);
-    const fault = { stored, areFirst, mayBeMore: unknown !== undefined, reason };
+    const fault = { stored, areFirst, mayBeMore: unknown !== undefined, reason, isInterrupted };
     throw new CliError({ code: "DT_CLI_PRODUCE_BROKEN_OFF", ...fault }, { cause });
   }
   return runs;
+}
+
+function isInterruption(error: unknown): boolean {
+  return error instanceof CliError && error.code === "DT_CLI_INTERRUPTED";
 }
 
 /**
@@ -246,6 +277,7 @@ function untriedCheck(): (message: Message) => boolean {
 async function* readMessages(
   terminal: Terminal,
   { file = "-", format, skipEmptyLines }: ProduceOptions,
+  signal: AbortSignal,
 ): AsyncGenerator<Iterable<InputMessage>> {
   if (format === "whole") {
     yield [{ message: { value: await readInput(terminal, file) } }];
@@ -262,7 +294,7 @@ async function* readMessages(
       }
     }
   }
-  for await (const lines of readLines(chunksOf(terminal, file))) {
+  for await (const lines of readLines(interruptible(chunksOf(terminal, file), signal))) {
     yield parse(lines);
   }
 }

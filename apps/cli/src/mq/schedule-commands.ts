@@ -3,7 +3,7 @@ import { Option, type Command } from "commander";
 import { parsePause } from "../amount.ts";
 import { appendPair, wholeNumber } from "../arguments.ts";
 import type { CliContext } from "../cli-context.ts";
-import { noJob, usageError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { formatJson, formatTable, printOutput } from "../output.ts";
 import { print, printable } from "../terminal.ts";
@@ -97,7 +97,8 @@ export function registerScheduleCommands(parent: Command, context: CliContext): 
       .argument("<name>", "schedule name")
       .action(async (topic: string, name: string, options: AdminCommandOptions) => {
         if (!(await withMq(context, options, false, (mq) => mq.schedules(topic)[action](name)))) {
-          throw noJob(`the topic has no schedule ${JSON.stringify(name)}`);
+          const message = `the topic has no schedule ${JSON.stringify(name)}`;
+          throw new CliError({ code: "DT_CLI_NO_JOB", message, isSchedule: true });
         }
         await report(options, topic, name, outcome);
       });
@@ -130,7 +131,7 @@ async function listSchedules(
             timeOf(each.lastMs),
             each.isPaused ? "paused" : timeOf(each.nextMs),
             shorten(each.message.value?.toString() ?? ""),
-            shorten(each.lastError ?? "-"),
+            printable(each.lastError ?? "-"),
           ]),
         ),
   );

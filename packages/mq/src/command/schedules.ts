@@ -82,3 +82,10 @@ export function decodeMessage({
 function fromBase64(text: string | null): Buffer | null {
   return text === null ? null : Buffer.from(text, "base64");
 }
+
+/** The size that `MAX_SCHEDULE_BYTES` limits. */
+export function scheduledBytes(message: EncodedMessage): number {
+  const { key, value, headers } = decodeMessage(message);
+  const fields = [key, value, ...Object.entries(headers).flat()];
+  return fields.reduce((sum, field) => sum + Buffer.byteLength(field ?? ""), 0);
+}

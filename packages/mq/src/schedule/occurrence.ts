@@ -9,7 +9,6 @@ import { decodeOffset } from "../command/offset.ts";
 import type { ScheduleTiming } from "../command/schedules.ts";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
-import { rejectionReason } from "../rejection.ts";
 import type { Progress } from "./timetable.ts";
 
 /** The number of producer epochs. */
@@ -50,9 +49,10 @@ export class Occurrence {
     this.#dueMs = dueMs;
     this.#groupId = groupId;
     this.#message = { key, value, headers };
-    if (this.#write().byteLength > topic.maxBatchBytes) {
-      const code = "DT_MQ_BATCH_TOO_LARGE";
-      throw new MqError({ code, reason: rejectionReason(code) });
+    const { byteLength } = this.#write();
+    if (byteLength > topic.maxBatchBytes) {
+      const reason = `the schedule's message needs a batch of ${byteLength} bytes, but the topic's maxBatchBytes is ${topic.maxBatchBytes}`;
+      throw new MqError({ code: "DT_MQ_BATCH_TOO_LARGE", reason });
     }
   }
 
