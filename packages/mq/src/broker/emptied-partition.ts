@@ -8,8 +8,8 @@ import { restoreQueue } from "../topic/queue-settings.ts";
 import type { LocalTopics } from "./local-topics.ts";
 
 /**
- * Gives a partition that has started empty the pause and the limits that a queue has in the topic's other partitions.
- * Rejects with DT_RAFT_NOT_READY while one of them is unavailable.
+ * Gives a partition that has started empty the pause and the limits that a queue has in another partition of the topic.
+ * Rejects with DT_RAFT_NOT_READY while none of those responds.
  */
 export async function restoreSettings(
   node: Pick<OpenNode, "client" | "loggerFor">,
@@ -21,15 +21,22 @@ export async function restoreSettings(
   if (topic === null) {
     throw new RaftError({ code: "DT_RAFT_NOT_READY" });
   }
-  if (topic.groupIds.length === 1) {
+  const others = topic.groupIds.filter((id) => id !== groupId);
+  if (others.length === 0) {
     return;
   }
+  const intact = others.filter((id) => !topics.isEmptied(id));
   const { raft } = node.client;
   const calls = new QueueCalls(raft, new TopicCache(raft, CONFIG_GROUP_ID), topic.name, queue);
   try {
-    await restoreQueue(calls, topic.groupIds, new Set([groupId]));
+    const source = await Promise.any(
+      (intact.length > 0 ? intact : others).map((id) =>
+        calls.call(id, "status", {}).then(() => id),
+      ),
+    );
+    await restoreQueue(calls, topic.groupIds, new Set([groupId]), [source, groupId]);
   } catch (err) {
-    if (!isRejection(err)) {
+    if (!(err instanceof AggregateError ? err.errors : [err]).every(isRejection)) {
       throw new RaftError({ code: "DT_RAFT_NOT_READY" }, { cause: err });
     }
     // A retry would be rejected too, so the queue would never start.

@@ -1,4 +1,5 @@
 import { dirname } from "node:path/posix";
+import type { GroupEntry } from "@dt/cluster";
 import { decodeGroupEntry, groupKey, isDeletedPartition, TOPICS } from "@dt/cluster/internal";
 import { type KvStateMachine } from "@dt/kv";
 import { changedValuesIn, valueAt, valuesIn } from "@dt/kv/internal";
@@ -87,12 +88,14 @@ export class LocalTopics implements TopicSource {
 
   /** @internal */
   createdMs(groupId: number): number {
-    const value = valueAt(this.#stateMachine.directory, groupKey(groupId));
-    const entry = value && decodeGroupEntry(groupId, value.copyValue());
+    const entry = this.#entryOf(groupId);
     // A partition that has started empty has a new incarnation, but may have had committed offsets.
-    return entry === null || entry instanceof Error || entry.emptiedMs !== undefined
-      ? 0
-      : entry.incarnation;
+    return entry === null || entry.emptiedMs !== undefined ? 0 : entry.incarnation;
+  }
+
+  /** Whether the partition has started empty since it was created. @internal */
+  isEmptied(groupId: number): boolean {
+    return this.#entryOf(groupId)?.emptiedMs !== undefined;
   }
 
   /** Returns the topic of a partition's raft group, or an empty string if it is not known yet. */
@@ -105,6 +108,12 @@ export class LocalTopics implements TopicSource {
   optionsOf(groupId: number): PartitionOptions {
     this.#refresh();
     return this.#byGroup.get(groupId)?.options ?? UNKNOWN_TOPIC;
+  }
+
+  #entryOf(groupId: number): GroupEntry | null {
+    const value = valueAt(this.#stateMachine.directory, groupKey(groupId));
+    const entry = value && decodeGroupEntry(groupId, value.copyValue());
+    return entry instanceof Error ? null : entry;
   }
 
   /** Refreshes the cache, decoding only the entries that changed. */
