@@ -302,7 +302,7 @@ it("starts from a given cache file during an outage only with one of its endpoin
   await start(stopped.endpoints, 60_000);
   await stopped.nodes[0]?.kill();
   const other = `127.0.0.1:${(await freePorts(1))[0]}`;
-  await expect(start(other, 100)).rejects.toThrow("DT_KV_SETTINGS_LOCAL");
+  await expect(start(other, 100)).rejects.toThrow(`it was saved from ${stopped.endpoints}`);
   const line = `config exec given --cache given.cache --endpoints ${other} --timeout 100 -- true`;
   expect(await new DtProcess(line.split(" "), { cwd, env }).finished()).toMatchObject({
     code: 5,

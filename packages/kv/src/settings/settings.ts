@@ -512,11 +512,12 @@ export class Settings<T> {
     if (this.#current !== null) {
       return;
     }
-    if (this.#kept !== null && this.#clusterId === null) {
-      const problem = this.#file?.checkEndpoints(this.#kept, this.#loader.origin?.endpoints);
-      if (problem) {
-        [this.#kept, this.#fileProblem] = [null, problem];
-      }
+    const foreign =
+      this.#kept !== null && this.#clusterId === null
+        ? this.#file?.checkEndpoints(this.#kept, this.#loader.origin?.endpoints)
+        : null;
+    if (foreign) {
+      [this.#kept, this.#fileProblem] = [null, foreign];
     }
     const kept = this.#useFile();
     // A watch that has timed out does not know why.
@@ -524,7 +525,8 @@ export class Settings<T> {
     const isRejected = cause?.code === "DT_KV_SETTINGS_INVALID";
     if (kept === null) {
       const isFinal = isRejected || cause?.code === "DT_KV_SETTINGS_FILE";
-      throw isFinal ? cause : fallbackError("there is no local copy to start from", cause);
+      const reason = foreign?.message ?? "there is no local copy to start from";
+      throw isFinal ? cause : fallbackError(reason, cause);
     }
     const from = `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
     const loading = { isTrial: this.#rejection !== null, superseded: this.#superseded.promise };
