@@ -1,4 +1,6 @@
+import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
@@ -177,6 +179,18 @@ it("reports how many messages an interrupted produce has stored", async () => {
     code: 130,
     stderr: expect.stringContaining("2 messages are stored: interrupted\n"),
   });
+});
+
+it("ends a produce from an idle named pipe at the first signal", async () => {
+  await dt(["topic", "create", "piped"]);
+  const pipe = join(directory, "pipe");
+  execFileSync("mkfifo", [pipe]);
+  const producer = new DtProcess(["mq", "produce", "piped", "--file", pipe], place);
+  await using input = await open(pipe, "w");
+  await input.write("one\n");
+  await dt(["consume", "piped", "--follow", "--count", "1"]);
+  producer.kill("SIGTERM");
+  expect((await producer.finished()).code).not.toBe(0);
 });
 
 /** Runs `dt mq` for the queue `q` of a topic, and returns the output. */

@@ -1,3 +1,5 @@
+import { stat } from "node:fs/promises";
+import { resolve } from "node:path";
 import { definedFields } from "@dt/codec/internal";
 import { asJob, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
@@ -79,7 +81,8 @@ export async function produce(
     await using producer = mq.producer({ compression, timeoutMs });
     const progress = startCount(context.terminal.stderr, "messages");
     const isStreamed = values.length === 0 && options.format !== "whole" && source === messages;
-    using _stop = isStreamed ? stopReading(context.terminal, options, interruption) : null;
+    const canStop = isStreamed && (await canStopReading(context.terminal, options));
+    using _stop = canStop ? stopReading(context.terminal, options, interruption) : null;
     try {
       return await sendAll(producer, topic, source, finish, progress);
     } finally {
@@ -88,6 +91,17 @@ export async function produce(
   });
   const count = runs.reduce((sum, run) => sum + run.count, 0);
   await printOutput(context, options, { topic, count, stored: runs }, () => describe(runs, count));
+}
+
+/** A read of a named pipe cannot be canceled, so only the signal itself ends such a process. The read reports a missing file. */
+async function canStopReading({ cwd }: Terminal, { file = "-" }: ProduceOptions): Promise<boolean> {
+  return (
+    file === "-" ||
+    (await stat(resolve(cwd, file)).then(
+      (stats) => stats.isFile(),
+      () => false,
+    ))
+  );
 }
 
 /** The first signal ends the input, so that the sends in flight can be counted. A second one ends the process. */
