@@ -55,7 +55,7 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
       return {
         view: seen,
         reports: read,
-        layout: await readLayout(client, addresses, seen, read, timeoutMs),
+        layout: isMixed(seen) ? null : await readLayout(client, addresses, seen, read, timeoutMs),
       };
     },
   );

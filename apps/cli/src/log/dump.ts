@@ -74,7 +74,7 @@ function describeRecord(record: InspectedRecord, decoded: Decoded): string {
   const time = new Date(timestampMs).toISOString();
   const head = `${index}  term ${term}  ${time}  ${what}  ${payload.length} bytes`;
   if (decoded === MASK) {
-    return `${head}  ${MASK} (a draft or a release: pass --reveal)\n`;
+    return `${head}  ${MASK} (a draft or a release: pass --reveal -o json)\n`;
   }
   return `${head}  ${decoded === null ? describePayload(record) : JSON.stringify(decoded)}\n`;
 }

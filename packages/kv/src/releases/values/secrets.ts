@@ -34,7 +34,7 @@ export function checkNoMasks(
     (value.length === MASK.length || isSecret(value.toString("utf8", MASK.length), secrets));
   const problems = [...values].flatMap(([key, value]) =>
     value !== null && isMask(value) && isSecret(key, secrets) && !held?.get(key)?.equals(value)
-      ? `the value of the secret ${key} is a mask; set the real value, or omit the key from the files to keep it`
+      ? `the value of the secret ${key} is a mask; set the real value, or keep it: omit the key from the files, or discard the draft`
       : [],
   );
   if (problems.length > 0) {

@@ -51,7 +51,8 @@ export function propertyProblem(value: object, kind: Kind): string | null {
     kind <= Kind.array ||
     kind === Kind.other ||
     (kind === Kind.bytes && isDeepStrictEqual(value, (value as Uint8Array).subarray()));
-  const key = isBare ? undefined : Object.keys(value).at(-1);
+  const count = kind === Kind.bytes ? (value as Uint8Array).length : 0;
+  const key = isBare ? undefined : Object.keys(value)[count];
   return key === undefined ? null : describeProperty(classOf(value), key);
 }
 
